@@ -261,11 +261,10 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   try {
     if (!kHasLab) refuse_lab_words({argv + 1, argv + argc});
     if (const auto failure = start_crypto()) throw *failure;
-    const CommandResult result = run_command_line(
+    CommandResult result = run_command_line(
         argc, argv, [&](Subcommand app) { add_commands(app, options); },
         [&](const std::string& command) { apply_global_options(options, command); });
-    options.printer().print(result);
-    exit_code = result.exit_code;
+    exit_code = options.printer().finish(std::move(result));
   } catch (const UserError& error) {
     return fail_with(error.what());
   } catch (const std::system_error& error) {  // about a file, or a thread

@@ -4,6 +4,7 @@
 #include "audit/history.hpp"
 #include "cli/commands/commands.hpp"
 #include "sdk/verify/proofs.hpp"
+#include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
 
 namespace breakwater::cli {
@@ -12,8 +13,7 @@ namespace {
 
 struct LogArguments {
   std::uint32_t replica = 0;
-  std::uint64_t from = 1;
-  std::optional<std::uint64_t> to;
+  std::optional<std::uint64_t> from, to;
 };
 
 using Answers = std::optional<std::vector<Application::Answer>>;
@@ -138,9 +138,15 @@ std::vector<std::string> check_readable(const ClusterDir& cluster, ReplicaId id)
   return check.problems();
 }
 
-// Prints the slots from --from to --to. If there are none, it says why.
-void print_slots(const GlobalOptions& options, const LogArguments& a, const ClusterDir& cluster, StoreFile& file,
-                 audit::Findings& findings) {
+// Whether --from or --to asks for slots that the group has decided, and the store no longer has.
+bool lacks_named_slots(const LogArguments& a, SequenceNumber first_of_group, SequenceNumber first_kept) {
+  const std::optional<std::uint64_t> lowest = a.from ? a.from : a.to;
+  return lowest && std::max(*lowest, first_of_group.value) < first_kept.value;
+}
+
+// Prints the slots from --from to --to. If there are none, it says why. Returns the exit code.
+int print_slots(const GlobalOptions& options, const LogArguments& a, const ClusterDir& cluster, StoreFile& file,
+                audit::Findings& findings) {
   audit::AuditedGroup group = audit_group(cluster.config, file.store(), options.program);
   if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // a benchmark's group may not sign
   const Printer printer = options.printer();
@@ -150,6 +156,7 @@ void print_slots(const GlobalOptions& options, const LogArguments& a, const Clus
   audit::Signatures signatures;
   std::optional<SequenceNumber> first_stored, last_read;
   bool has_printed = false, has_superseded_slots = false;
+  std::uint64_t unproven = 0;
   audit::walk_history(file.store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
     const SequenceNumber n = history.slot.sequence;
     has_superseded_slots |= history.is_superseded;
@@ -158,8 +165,9 @@ void print_slots(const GlobalOptions& options, const LogArguments& a, const Clus
     const bool follows_gap = last_read && n != last_read->next();
     if (follows_gap || (a.to && n.value > *a.to)) return false;
     last_read = n;
-    if (n.value < a.from) return true;
+    if (a.from && n.value < *a.from) return true;
 
+    unproven += history.validity == audit::SlotValidity::unproven;
     CommandResult slot{.json = slot_json(history, cluster.config, options.program)};
     if (group.has_changed() && (!has_printed || n == history.period.base().next())) {
       const ChainEntry& entry = *history.period.chain_entry;
@@ -170,21 +178,33 @@ void print_slots(const GlobalOptions& options, const LogArguments& a, const Clus
     printer.print_in_list(slot, !std::exchange(has_printed, true));
     return true;
   });
-  printer.end_list();
 
-  if (has_printed) return;
-  if (last_read) printer.note(Lines("nothing yet: the log ends with slot {}", last_read->value));
-  else if (first_stored) printer.note(Lines("not here any more: the log begins with slot {}", first_stored->value));
-  else if (has_superseded_slots)
+  if (!has_printed && last_read) printer.note(Lines("nothing yet: the log ends with slot {}", last_read->value));
+  if (!first_stored && has_superseded_slots) {
     printer.note(
         Lines("no slots here: this replica has copied a state from its peers, and has executed nothing since"));
+  }
+
+  std::vector<Gap> gaps;
+  if (unproven > 0) {
+    gaps.push_back({"unproven", fmt::format("no quorum has signed {} of this log; see {}", plural(unproven, "slot"),
+                                            command_for(cluster.dir, "audit"))});
+  }
+  const SequenceNumber first_kept =
+      first_stored.value_or(checkpoint_of(file.store()).value_or(SequenceNumber()).next());
+  if (lacks_named_slots(a, cluster.config.first_state.slot.next(), first_kept)) {
+    gaps.push_back({"slots_gone", fmt::format("not here any more: this store's log begins with slot {}; read the "
+                                              "earlier slots from another replica",
+                                              first_kept.value)});
+  }
+  return printer.end_list(std::move(gaps));
 }
 
 int print_log(const GlobalOptions& options, const LogArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, a.replica);
-  if (a.to && *a.to < a.from) throw user_error("--to {} is before --from {}", *a.to, a.from);
+  if (a.to && *a.to < a.from.value_or(1)) throw user_error("--to {} is before --from {}", *a.to, a.from.value_or(1));
   const std::vector<std::string> problems = check_readable(cluster, id);
   const auto file = StoreFile::open(cluster, id);
   if (file == nullptr) {
@@ -193,11 +213,11 @@ int print_log(const GlobalOptions& options, const LogArguments& a) {
   }
 
   audit::Findings findings;
-  print_slots(options, a, cluster, *file, findings);
+  const int exit_code = print_slots(options, a, cluster, *file, findings);
   if (const auto lines = findings.lines(); !lines.empty())
     throw UserError(lines.front() + "; the log above may be incomplete");
   if (!problems.empty()) throw UserError(damaged(cluster, id, problems));
-  return kDone;
+  return exit_code;
 }
 
 }  // namespace
@@ -206,7 +226,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("log", "show the decided slots in one replica's store");
   const auto a = std::make_shared<LogArguments>();
   command.add_option("--id", a->replica, "the replica whose store to read").required();
-  command.add_option("--from", a->from, "the first slot to show").show_default();
+  command.add_option("--from", a->from, "the first slot to show (default: the first that the store has)");
   command.add_option("--to", a->to, "the last slot to show");
   command.runs([&options, a] { return print_log(options, *a); });
 }

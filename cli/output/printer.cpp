@@ -7,6 +7,9 @@
 #include <algorithm>
 #include <sstream>
 
+#include "core/assert.hpp"
+#include "core/text/printable.hpp"
+
 namespace breakwater::cli {
 
 namespace {
@@ -27,9 +30,31 @@ std::string frame_of(const std::string& text, const winsize& window) {
   return frame + "\033[J";
 }
 
+Json gaps_json(const std::vector<Gap>& gaps) {
+  Json all = Json::array();
+  for (const Gap& gap : gaps) {
+    all.push_back({{"kind", gap.kind},
+                   {"what", gap.what},
+                   {"accepted_by", gap.accepted_by.empty() ? Json() : Json(gap.accepted_by)},
+                   {"accepted", gap.is_accepted}});
+  }
+  return all;
+}
+
 }  // namespace
 
+int Printer::finish(CommandResult result) const {
+  const std::vector<Gap> gaps = std::exchange(result.gaps, {});
+  if (result.json.is_object() && !gaps.empty()) result.json["gaps"] = gaps_json(gaps);
+  print(result);
+
+  for (const Gap& gap : gaps) warn("{}", printable(describe(gap)));
+  const bool are_all_accepted = std::ranges::all_of(gaps, &Gap::is_accepted);
+  return result.exit_code == kDone && !are_all_accepted ? kUnknown : result.exit_code;
+}
+
 void Printer::print(const CommandResult& result) const {
+  BW_ASSERT(result.gaps.empty());
   if (result.json.is_null()) return;
   std::cout << (is_json_ ? json_line(result.json) + "\n" : result.text.all) << std::flush;
 }
@@ -60,6 +85,10 @@ void Printer::print_in_list(const CommandResult& item, bool is_first) const {
   else std::cout << item.text.all;
 }
 
-void Printer::end_list() const { std::cout << (is_json_ ? "]}\n" : "") << std::flush; }
+int Printer::end_list(std::vector<Gap> gaps) const {
+  if (is_json_) std::cout << "]" << (gaps.empty() ? "" : ",\"gaps\":" + json_line(gaps_json(gaps))) << "}\n";
+  std::cout << std::flush;
+  return finish({.gaps = std::move(gaps)});
+}
 
 }  // namespace breakwater::cli

@@ -11,6 +11,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "admin/gap.hpp"
+
 namespace breakwater::cli {
 
 using Json = nlohmann::ordered_json;
@@ -38,14 +40,15 @@ enum ExitCode : int {
   kDone = 0,
   kRefused = 1,    // the answer is "no": a booking was refused, or a check found a fault
   kUserError = 2,  // the command line, a file or the machine needs a fix
-  kUnknown = 3,    // the outcome is not known, usually because no quorum answered in time
+  kUnknown = 3,    // the result is incomplete or unconfirmed, often because no quorum answered in time
 };
 
 // What a command prints. The text may add hints, such as the next command; it is empty if stderr has said everything.
 struct CommandResult {
   Json json = nullptr;  // null if there is nothing to print
   Lines text = {};
-  int exit_code = kDone;
+  int exit_code = kDone;  // if the result has no gaps
+  std::vector<Gap> gaps = {};
 };
 
 // Writes to stdout.
@@ -53,6 +56,10 @@ class Printer {
  public:
   explicit Printer(bool is_json = false) : is_json_(is_json) {}
 
+  // Prints a command's last result, and returns its exit code. Each gap gets a line on stderr and an entry in the
+  // JSON's list `gaps`. A gap that is not accepted turns kDone into kUnknown.
+  [[nodiscard]] int finish(CommandResult result) const;
+  // Prints a result of a command that goes on. It must have no gaps.
   void print(const CommandResult& result) const;
   // Prints what a command is about to do. JSON has no place for such a note, so --json drops it.
   void note(const Lines& text) const;
@@ -65,7 +72,7 @@ class Printer {
   // These three print a result whose list may not fit into memory. The last field of `head` is that list, still empty.
   void begin_list(const Json& head) const;
   void print_in_list(const CommandResult& item, bool is_first) const;
-  void end_list() const;
+  [[nodiscard]] int end_list(std::vector<Gap> gaps) const;  // returns the exit code, like finish()
 
   // Returns false if stdout takes no more, for example because its reader has gone.
   bool flush() const { return std::cout.flush().good(); }

@@ -81,10 +81,10 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   }
   return out +
          ".SH EXIT STATUS\n"
-         ".TP\n0\ndone\n"
+         ".TP\n0\ndone: the result is complete and confirmed, or an option has accepted what it lacks\n"
          ".TP\n1\nthe answer is \"no\": a command was refused, or a check found a fault\n"
          ".TP\n2\nthe command, a file or the machine is wrong; one line on stderr says how to fix it\n"
-         ".TP\n3\nno quorum answered in time, so the outcome is unknown\n"
+         ".TP\n3\nthe result is incomplete or unconfirmed, for example because no quorum answered in time\n"
          ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";
 }
 
