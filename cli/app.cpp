@@ -190,10 +190,21 @@ bool has_reader_of_stdout_gone() {
 
 }  // namespace
 
+// ".." leaves the target of a link, and not the link's own directory (path_resolution(7)). Other links stay in the
+// name.
+std::filesystem::path absolute_dir(const std::string& given) {
+  std::filesystem::path path;
+  for (const std::filesystem::path& part : std::filesystem::absolute(given)) {
+    if (part == "..") path = std::filesystem::canonical(path / part);
+    else if (part != ".") path /= part;
+  }
+  return path;
+}
+
 std::filesystem::path GlobalOptions::cluster() const {
   const char* const variable = std::getenv("BREAKWATER_DIR");
   const std::string given = !dirs.empty() ? dirs.front() : variable != nullptr && *variable != 0 ? variable : "cluster";
-  std::filesystem::path path = std::filesystem::absolute(given).lexically_normal();
+  std::filesystem::path path = absolute_dir(given);
   const std::filesystem::path file = path / "cluster.toml";
   std::error_code unreadable;
   if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;

@@ -23,6 +23,10 @@ UserError user_error(fmt::format_string<Values...> format, Values&&... values) {
   return UserError(fmt::format(format, std::forward<Values>(values)...));
 }
 
+// Returns the absolute path of the directory that the kernel finds under this name. Throws filesystem_error if a
+// directory before a ".." is missing.
+std::filesystem::path absolute_dir(const std::string& given);
+
 struct GlobalOptions {
   std::vector<std::string> dirs;  // as given; only `bench` takes several; without any, cluster() uses the default
   bool wants_json = false;        // commands do not read it; they print through printer()

@@ -1,5 +1,6 @@
 #include "admin/reconfig/change_options.hpp"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,6 +19,15 @@
 namespace breakwater {
 
 namespace {
+
+// The resolver takes "1" for 0.0.0.1, and "010.0.0.1" for 8.0.0.1 (inet_aton(3)). Whoever writes that means something
+// else, such as a replica's id, a port or a count. No host name consists of digits and dots.
+bool is_number_but_no_address(const std::string& host) {
+  in_addr address{};
+  const bool is_number =
+      host.find_first_not_of("0123456789.") == std::string::npos || ::inet_aton(host.c_str(), &address) != 0;
+  return is_number && ::inet_pton(AF_INET, host.c_str(), &address) != 1;
+}
 
 class DraftBuilder {
  public:
@@ -194,6 +204,11 @@ Member parse_address(ReplicaId id, const std::string& text, const std::string& o
   const auto port = colon == std::string::npos ? std::nullopt : whole_number(text.substr(colon + 1));
   if (!is_host(host) || (colon != std::string::npos && (!port || *port == 0 || *port >= UINT16_MAX))) {
     throw UserError(fmt::format("{} '{}': write HOST or HOST:PORT, with a port from 1 to 65534", option, text));
+  }
+  if (is_number_but_no_address(host)) {
+    throw UserError(
+        fmt::format("{} '{}': {} is no host; write a name or a whole address, such as 127.0.0.1 or host-5:7400", option,
+                    text, host));
   }
   if (!port) return {id, host, 0, 0, {}, {}};
   return {id, host, static_cast<std::uint16_t>(*port), static_cast<std::uint16_t>(*port + 1), {}, {}};

@@ -186,7 +186,7 @@ std::vector<ClusterDir> running_groups(const GlobalOptions& options) {
   if (options.dirs.size() > 2) throw UserError("bench compares at most two running groups; give --dir once or twice");
   std::vector<ClusterDir> groups;
   for (const std::string& dir : options.dirs) {
-    groups.push_back(open_cluster(std::filesystem::absolute(dir).lexically_normal()));
+    groups.push_back(open_cluster(absolute_dir(dir)));
     options.expect_own_service(groups.back().config, groups.back().cluster_file());
   }
   if (groups.size() == 2 && groups[0].id() == groups[1].id())
