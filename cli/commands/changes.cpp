@@ -8,6 +8,7 @@
 #include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
 #include "gateway/feed/embedded_learner.hpp"
+#include "gateway/feed/log_end.hpp"
 #include "gateway/feed/read_model.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
@@ -17,7 +18,7 @@ namespace {
 
 struct ChangesArguments {
   std::string after = "0", to, as;
-  bool follow = false, checkpoint = false;
+  bool follow = false, checkpoint = false, allows_stale = false;
   bool rebuilds = false;  // this run emptied the database; refill it from a snapshot if old events are gone
 };
 
@@ -97,11 +98,14 @@ class ChangeReader {
     catch_interrupts();
     learner_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
-    if (!catch_up() && !was_interrupted())
-      return fail(kUnknown,
-                  "too few replicas answer, or those that do lack the next slot (after a restore, take the new "
-                  "cluster.toml); see 'breakwater status'");
-    if (was_interrupted()) return a_.follow ? kDone : kUnknown;
+    const bool has_caught_up = catch_up();
+    if (was_interrupted()) return a_.follow ? kDone : finish({interrupted()});
+    if (!has_caught_up && learner_.progress().has_caught_up) return finish({unconfirmed_end()});
+    if (!has_caught_up) {
+      return finish({{"no_quorum",
+                      "too few replicas answer, or those that do lack the next slot (after a restore, take the new "
+                      "cluster.toml); see 'breakwater status'"}});
+    }
     if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
     if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // nothing is printed yet, so changed ids do no harm
     return copy_events();
@@ -128,7 +132,8 @@ class ChangeReader {
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
-        return fail(kUnknown, "the output is incomplete: the local journal started over; run the command again");
+        return finish(
+            {{"incomplete", "the output is incomplete: the local journal started over; run the command again"}});
 
       emit_heartbeat({now.span.last}, now.is_connected);
       if (!now.is_connected) expect_same_group();
@@ -136,11 +141,26 @@ class ChangeReader {
       std::this_thread::sleep_for(kPause);
     }
 
-    if (model_) {
-      printer_.print({{{"slot", at_.slot}, {"events", events_}},
-                      Lines("the database is at slot {}; events applied: {}", at_.slot, events_)});
-    }
-    return was_interrupted() && !a_.follow ? kUnknown : kDone;
+    if (a_.follow) return finish({});
+    if (was_interrupted()) return finish({interrupted()});
+    return a_.allows_stale ? finish({unconfirmed_end()}) : finish({});
+  }
+
+  static Gap interrupted() { return {"interrupted", "interrupted before the end of the log; run the command again"}; }
+
+  Gap unconfirmed_end() const {
+    return {"stale",
+            fmt::format("no quorum has confirmed where the log ends, so accepted bookings may be missing; see {}",
+                        command_for(cluster_.dir, "status")),
+            kAllowStale, a_.allows_stale};
+  }
+
+  // Says how far the database has come, if there is one. Returns the exit code.
+  int finish(std::vector<Gap> gaps) const {
+    if (!model_) return printer_.finish({.gaps = std::move(gaps)});
+    return printer_.finish({.json = {{"slot", at_.slot}, {"events", events_}},
+                            .text = Lines("the database is at slot {}; events applied: {}", at_.slot, events_),
+                            .gaps = std::move(gaps)});
   }
 
   // Throws HistoryDiscarded if the learner has discarded the log from which this reader took events, because the group
@@ -165,14 +185,24 @@ class ChangeReader {
     }
   }
 
-  // Waits until the learner has caught up with the group. Returns false if it makes no progress for --timeout. With
-  // --follow and no --timeout, it waits for ever.
+  // Waits until the learner has caught up with the members that answer. A run that ends also needs every slot up to the
+  // end that a quorum confirms. Returns false if it makes no progress for --timeout. With --follow and no --timeout, it
+  // waits for ever.
   bool catch_up() {
+    std::optional<feed::LogEnd> log_end;
+    if (!a_.follow && !a_.allows_stale) {
+      log_end.emplace(ClientOptions{.dir = cluster_.dir,
+                                    .client = learner_.own_name(),
+                                    .timeout = options_.timeout_or(30),
+                                    .cluster_id = cluster_.id()});
+    }
+
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0, fetched = 0;
     for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
-      if (now.has_caught_up) return true;
+      const std::optional<std::uint64_t> end = log_end ? log_end->poll() : 0;
+      if (now.has_caught_up && end && now.span.last >= *end) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (std::exchange(fetched, now.fetched_bytes) != now.fetched_bytes) moved = Clock::now();
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
@@ -287,7 +317,9 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<ChangesArguments>();
   const Option after =
       command.add_option("--after", a->after, "begin after this slot, or after the event with this id").show_default();
-  command.add_flag("--follow", a->follow, "keep running, and print new events as they happen");
+  const Option follow = command.add_flag("--follow", a->follow, "keep running, and print new events as they happen");
+  command.add_flag(kAllowStale, a->allows_stale, "end where the replicas that answer do, even if they are no quorum")
+      .excludes(follow);
   command.add_flag("--checkpoint", a->checkpoint,
                    "begin with events that describe the present state, instead of all past events");
   command

@@ -50,9 +50,7 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   };
   const std::string with_request =
       "a file from 'client request'; without it, the client's keys are made on this machine";
-  client.add_subcommand("list", "list all clients, with their roles").runs([&options] {
-    return show_group(options, true);
-  });
+  add_show_group_action(client.add_subcommand("list", "list all clients, with their roles"), options, true);
 
   Subcommand command = change("add", "add a new client", [](OperatorSession& session, const ClientArguments& given) {
     return add_client(session, given.name, *role_named(given.role), given.request);

@@ -14,6 +14,9 @@ struct InitArguments;
 
 namespace breakwater::cli {
 
+// The option that accepts a result which may lack what the group has decided lately.
+inline constexpr const char* kAllowStale = "--allow-stale";
+
 // Adds the options that `init` and `start` share. Returns those that choose the number and addresses of the replicas.
 std::vector<Option> add_init_options(Subcommand command, InitArguments& arguments);
 void add_init_command(Subcommand app, const GlobalOptions& options);
@@ -27,7 +30,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options);
 void add_help_commands(Subcommand app);
 void add_group_commands(Subcommand app, const GlobalOptions& options);
 void add_restore_commands(Subcommand group, const GlobalOptions& options);
-CommandResult show_group(const GlobalOptions& options, bool only_clients);
+void add_show_group_action(Subcommand command, const GlobalOptions& options, bool only_clients);
 void add_client_command(Subcommand app, const GlobalOptions& options);
 void add_book_command(Subcommand app, const GlobalOptions& options);
 void add_send_command(Subcommand app, const GlobalOptions& options);

@@ -183,8 +183,9 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   };
   const std::string absent_help =
       "do not wait for the replica with this id; if it is on another host, it loses its keys";
-  group.add_subcommand("show", "show the group's past and present configurations, and any pending changes")
-      .runs([&options] { return show_group(options, false); });
+  add_show_group_action(
+      group.add_subcommand("show", "show the group's past and present configurations, and any pending changes"),
+      options, false);
 
   Subcommand command =
       for_operator("change", "change the members, the engine or the settings; all options take effect together");

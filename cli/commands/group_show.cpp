@@ -121,9 +121,7 @@ CommandResult group_result(OperatorSession& session, const GroupView& view) {
   return {json, text};
 }
 
-}  // namespace
-
-CommandResult show_group(const GlobalOptions& options, bool only_clients) {
+CommandResult show_group(const GlobalOptions& options, bool only_clients, bool allows_stale) {
   const ClusterDir cluster = open_cluster(options.cluster());
   // Ask as an operator if possible, because members report the keys for their next configuration only to operators.
   const std::optional<std::string> an_operator =
@@ -133,16 +131,25 @@ CommandResult show_group(const GlobalOptions& options, bool only_clients) {
   GroupReports reports;
   const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout(), &reports);
   session.save();
-  if (!agreed_report) {
-    warn("too few replicas answered, so this shows only what cluster.toml knows");
-    if (const auto why = reports.empty() ? explain_no_answer(session) : std::nullopt) warn("{}", *why);
-  }
 
   const GroupView view{session.chain(), session.cluster().config.clients,
                        agreed_report ? agreed_report->pending_changes : PendingChanges(), reports};
   CommandResult result = only_clients ? clients_result(view.clients) : group_result(session, view);
-  if (!agreed_report && !is_stopped(cluster)) result.exit_code = kUnknown;
+  if (agreed_report && reports.size() >= session.cluster().quorums().quorum) return result;  // fewer may all be behind
+
+  const std::optional<std::string> why = reports.empty() ? explain_no_answer(session) : std::nullopt;
+  const std::string what = fmt::format("too few replicas answered, so this shows only what {}",
+                                       agreed_report ? "they know" : "cluster.toml knows");
+  result.gaps = {{"stale", why ? what + "; " + *why : what, kAllowStale, allows_stale}};
   return result;
+}
+
+}  // namespace
+
+void add_show_group_action(Subcommand command, const GlobalOptions& options, bool only_clients) {
+  const auto allows_stale = std::make_shared<bool>(false);
+  command.add_flag(kAllowStale, *allows_stale, "succeed even if no quorum answers");
+  command.runs([&options, only_clients, allows_stale] { return show_group(options, only_clients, *allows_stale); });
 }
 
 }  // namespace breakwater::cli

@@ -40,7 +40,7 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
 }  // namespace
 
 // The learner's thread. It runs a Node, records the events of each executed slot, and publishes the result. After
-// start(), other threads call only journal_file() and the destructor.
+// start(), other threads call only journal_file(), own_name() and the destructor.
 class EmbeddedLearner::Worker final : public ReplicaObserver {
  public:
   Worker(ClusterDir cluster, const Options& options, PublishedState& published)
@@ -64,6 +64,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     thread_ = std::thread([this] { work(); });
   }
   std::filesystem::path journal_file() const { return files_.journal_file(); }
+  const std::string& own_name() const { return client_name_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -370,6 +371,8 @@ void EmbeddedLearner::start(std::function<void()> on_progress, std::function<voi
 }
 
 std::filesystem::path EmbeddedLearner::journal_file() const { return worker_->journal_file(); }
+
+const std::string& EmbeddedLearner::own_name() const { return worker_->own_name(); }
 
 std::shared_ptr<const StateSnapshot> EmbeddedLearner::snapshot() const {
   return published_.snapshot(kSystemClocks.wall_time());

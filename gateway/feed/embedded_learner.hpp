@@ -37,6 +37,7 @@ class EmbeddedLearner {
   // Returns nothing if booking_state() does not know the client yet.
   std::optional<std::string> client_name(ClientId id) const { return published_.client_name(id); }
   std::filesystem::path journal_file() const;
+  const std::string& own_name() const;                                      // of the client whose key it uses
   FileStamp cluster_file_stamp() const { return stamp_of(cluster_file_); }  // asks the disk
 
   // Copies the present state. The learner waits meanwhile, for about 50 ms with a million bookings.
