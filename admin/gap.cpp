@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <set>
+
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater {
@@ -13,12 +15,14 @@ std::string describe(const Gap& gap) {
   return fmt::format("{}. To accept that, give {}", gap.what, gap.accepted_by);
 }
 
+// One reason for each option is enough to decide on it.
 void expect_accepted(const std::vector<Gap>& gaps) {
   std::vector<std::string> refusals;
+  std::set<std::string> options;
   for (const Gap& gap : gaps) {
-    if (!gap.is_accepted) refusals.push_back(describe(gap));
+    if (!gap.is_accepted && options.insert(gap.accepted_by).second) refusals.push_back(describe(gap));
   }
-  if (!refusals.empty()) throw UserError(fmt::format("nothing was changed. {}", fmt::join(refusals, ". ")));
+  if (!refusals.empty()) throw UserError(fmt::format("{}. Nothing was changed", fmt::join(refusals, ". Besides, ")));
 }
 
 }  // namespace breakwater

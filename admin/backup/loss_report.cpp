@@ -28,8 +28,11 @@ StoresToExport stores_to_export(SequenceNumber last, const ClusterDir& old) {
     if (own > last) found.ahead.push_back(option);
     if (!own && is_unreadable_copy(old, id, store)) found.unreadable.push_back(option);
   };
-  for (const ReplicaId id : old.data_dir_ids())
+  for (const ReplicaId id : old.data_dir_ids()) {
     examine(id, old.replica_dir(id) / "store", fmt::format("--id {}", id.value));
+    for (const std::filesystem::path& store : former_stores(old.replica_dir(id)).found)
+      examine(id, store, "--from " + printable(store.string()));
+  }
   for (const std::filesystem::path& dir : follower_dirs(old)) {
     std::vector<std::filesystem::path> stores = former_stores(dir).found;
     stores.push_back(dir / "store");
@@ -47,84 +50,114 @@ void name_unreadable_stores(const std::vector<std::string>& options, const Clust
                   plural(options.size(), "store"), old.dir.string(), fmt::join(options, ", then with ")));
 }
 
-// Warns of local stores with later slots, but does not refuse: after a fork, the operators must choose one history.
-void warn_of_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Sentences& out) {
+// Collects what a restore loses, or may lose. Each loss is a gap, and a sentence of the plan.
+class Losses {
+ public:
+  Losses(const AcceptedLosses& accepted, SequenceNumber last, LossReport& report)
+      : accepted_(accepted), until_(fmt::format("--until {}", last.value)), report_(report) {}
+
+  // Slots after the restored ones are lost.
+  void add_later_slots(std::string what) { add({"later_slots", std::move(what), until_, accepted_.later_slots}); }
+  // There may be such slots. Operators who drop all later slots, or have to, accept that too.
+  void add_unknown_end(std::string what) {
+    const bool needs_until = std::ranges::count(report_.gaps, until_, &Gap::accepted_by) > 0;
+    if (accepted_.later_slots || needs_until) add({"unknown_end", std::move(what), until_, accepted_.later_slots});
+    else add_risk("unknown_end", std::move(what));
+  }
+  void add_risk(const char* kind, std::string what) { add({kind, std::move(what), kRiskLostSlots, accepted_.risk}); }
+  void add_successor(std::string what) { add({"successor", std::move(what), kAbandonSuccessor, accepted_.successor}); }
+
+ private:
+  void add(Gap gap) {
+    report_.sentences.push_back(fmt::format("WARNING: {}.", gap.what));
+    report_.gaps.push_back(std::move(gap));
+  }
+
+  const AcceptedLosses& accepted_;
+  const std::string until_;
+  LossReport& report_;
+};
+
+void find_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Losses& losses) {
   if (options.empty()) return;
-  out.push_back(
-      fmt::format("WARNING: this restore loses later slots that are still in {}. To keep them, run 'store export' with "
-                  "{}, and make a new plan with those files too.",
+  losses.add_later_slots(
+      fmt::format("this restore loses later slots that are still in {}. To keep them, run 'store export' with {}, and "
+                  "make a new plan with those files too",
                   old.dir.string(), fmt::join(options, ", then with ")));
 }
 
-void warn_of_earlier_restores(const ClusterDir& old, const Digest& own_id, Sentences& out) {
+void find_earlier_restores(const ClusterDir& old, const Digest& own_id, Losses& losses) {
   for (const RestoreMark& mark : restore_marks(old, own_id)) {
-    out.push_back(
-        fmt::format("WARNING: this group was restored before, as the group {}. Whatever that group has decided is "
-                    "lost, unless you restore that one instead.",
+    losses.add_successor(
+        fmt::format("this group was restored before, as the group {}. That group must never run beside the new one, "
+                    "and whatever it has decided is lost, unless you restore that one instead",
                     mark.successor));
   }
 }
 
-void warn_of_short_history(const audit::LongestHistory& history, Sentences& out) {
+void find_short_history(const audit::LongestHistory& history, Losses& losses) {
   const std::uint64_t last = history.last.value;
   if (history.available > history.last) {
-    out.push_back(fmt::format("WARNING: --until leaves out {} after slot {}. The calls in that part are lost.",
-                              plural(history.available.value - last, "slot"), last));
+    losses.add_later_slots(fmt::format("--until leaves out {} after slot {}. The calls in that part are lost",
+                                       plural(history.available.value - last, "slot"), last));
   }
   if (history.ends_configuration) {
-    out.push_back(
-        fmt::format("WARNING: slot {} changes the group, and neither the exports nor cluster.toml have the certificate "
-                    "of that change. The change and all later slots are lost. Look for stores of the new members, and "
-                    "for a later cluster.toml.",
+    losses.add_later_slots(
+        fmt::format("slot {} changes the group, and neither the exports nor cluster.toml have the certificate of that "
+                    "change. The change and all later slots are lost. Look for stores of the new members, and for a "
+                    "later cluster.toml",
                     last));
   } else if (history.reached > history.available && !history.claimant.empty()) {
-    out.push_back(
+    losses.add_later_slots(
         fmt::format("{} says, without proof, that the old group reached at least slot {}. All bookings after slot {} "
-                    "are then lost. Leave that file out if you do not trust its host.",
+                    "are then lost. Leave that file out if you do not trust its host",
                     history.claimant, history.reached.value, last));
   } else if (history.reached > history.available) {
-    out.push_back(fmt::format("The old group reached at least slot {}. All bookings after slot {} are lost.",
-                              history.reached.value, last));
-  }
-  if (!history.unproven.empty()) {
-    out.push_back(
-        fmt::format("Nothing proves the state in {}. If it is wrong, bookings may be lost.", history.unproven));
+    losses.add_later_slots(
+        fmt::format("the old group reached at least slot {}. All bookings after slot {} are lost. Look for more stores",
+                    history.reached.value, last));
   }
 }
 
-void warn_of_weak_survivors(const MergedExports& merged, Sentences& out) {
+void find_weak_survivors(const MergedExports& merged, Losses& losses) {
   const audit::Survivors& survivors = merged.survivors;
   const audit::LongestHistory& history = merged.history;
   if (survivors.members.size() < survivors.needed) {
-    out.push_back(
-        fmt::format("The restore cannot know whether the group went beyond slot {}; later slots would be lost. It "
-                    "counts the exports of {}, and needs {} to be sure.",
-                    std::max(history.reached, history.available).value, plural(survivors.members.size(), "member"),
-                    survivors.needed));
+    const auto other = survivors.others.begin();
+    const std::string example =
+        survivors.others.empty() ? "" : fmt::format(" ({} does not count: {})", other->first, other->second);
+    losses.add_unknown_end(fmt::format(
+        "the restore cannot know whether the group went beyond slot {}; later slots would be lost. It "
+        "counts the exports of {}, and needs {} to be sure{}. Stop the group, and export all stores that are "
+        "left",
+        std::max(history.reached, history.available).value, plural(survivors.members.size(), "member"),
+        survivors.needed, example));
   } else if (survivors.last_known < history.reached) {
-    out.push_back(
-        fmt::format("No survivor knows slot {}, which the group has decided{}. So their stores are old copies, and "
-                    "later slots may be lost.",
+    losses.add_unknown_end(
+        fmt::format("no survivor knows slot {}, which the group has decided{}. So their stores are old copies, and "
+                    "later slots may be lost",
                     history.reached.value, history.claimant.empty() ? "" : " according to " + history.claimant));
   }
-  if (fault_margin(merged.known.quorums(), merged.known.descriptor().signs, survivors.liars.size()).is_compromised)
-    out.emplace_back(
-        "More replicas count as liars than the group tolerates. It may have forked, and the other history would be "
-        "lost.");
+  if (fault_margin(merged.known.quorums(), merged.known.descriptor().signs, survivors.liars.size()).is_compromised) {
+    losses.add_risk("fork",
+                    "more replicas count as liars than the group tolerates. It may have forked, and the other history "
+                    "would be lost");
+  }
 }
 
-void explain_undecided(const audit::LongestHistory& history, bool is_nothing_lost, Sentences& out) {
+void explain_undecided(const audit::LongestHistory& history, LossReport& report, Losses& losses) {
   if (history.last == history.decided) return;
   const std::uint64_t decided = history.decided.value;
-  out.push_back(
+  report.sentences.push_back(
       fmt::format("The exports show votes, but no decision, for slots after {}. They count, because callers may have "
                   "their results.",
                   decided));
-  if (is_nothing_lost) return;
-  out.push_back(
-      fmt::format("WARNING: the group may have decided those slots differently. The restore would then execute calls "
-                  "that were refused, also with 412 (deadline_passed). --until {} leaves them out.",
-                  decided));
+  if (report.is_nothing_lost) return;
+  losses.add_risk("undecided",
+                  fmt::format("the group may have decided the slots after {0} differently. The restore would then "
+                              "execute calls that were refused, also with 412 (deadline_passed). --until {0} leaves "
+                              "them out",
+                              decided));
 }
 
 void name_byzantine(const MergedExports& merged, Sentences& out) {
@@ -159,19 +192,27 @@ void warn_of_old_clients(const Clients& clients, const ClusterDir& old, Sentence
 
 }  // namespace
 
-LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id) {
-  Sentences out;
-  if (merged.group_answers)
-    out.emplace_back(
-        "WARNING: replicas of the old group still answer, and whatever they decide is lost. Stop them all, export them "
-        "again, and make a new plan.");
+LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const AcceptedLosses& accepted,
+                       const Digest& own_id) {
+  LossReport report;
+  Losses losses(accepted, merged.history.last, report);
+  Sentences& out = report.sentences;
+  if (merged.group_answers) {
+    losses.add_unknown_end(
+        "replicas of the old group still answer, and whatever they decide is lost. Stop them all, export them again, "
+        "and make a new plan");
+  }
   const StoresToExport stores = stores_to_export(merged.history.available, old);
-  warn_of_stores_ahead(stores.ahead, old, out);
-  warn_of_earlier_restores(old, own_id, out);
-  warn_of_short_history(merged.history, out);
-  warn_of_weak_survivors(merged, out);
-  const bool is_nothing_lost = out.empty();
-  if (is_nothing_lost) {
+  find_stores_ahead(stores.ahead, old, losses);
+  find_earlier_restores(old, own_id, losses);
+  find_short_history(merged.history, losses);
+  if (!merged.history.unproven.empty()) {  // --trust-state has accepted it
+    out.push_back(
+        fmt::format("Nothing proves the state in {}. If it is wrong, bookings may be lost.", merged.history.unproven));
+  }
+  find_weak_survivors(merged, losses);
+  report.is_nothing_lost = out.empty();
+  if (report.is_nothing_lost) {
     out.push_back(
         fmt::format("Every quorum includes a survivor ({}). So no answered call is lost, unless a survivor lies, has "
                     "run since its export, or was exported from an older copy of its disk, or the group was restored "
@@ -182,13 +223,13 @@ LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const
   for (const auto& [name, why] : merged.survivors.others)
     out.push_back(fmt::format("{} contributes its slots, but does not count as a survivor: {}.", name, why));
   name_unreadable_stores(stores.unreadable, old, out);
-  if (!is_nothing_lost) warn_of_old_clients(merged.known.clients, old, out);
-  explain_undecided(merged.history, is_nothing_lost, out);
+  if (!report.is_nothing_lost) warn_of_old_clients(merged.known.clients, old, out);
+  explain_undecided(merged.history, report, losses);
   name_byzantine(merged, out);
   const Chain chain = merged.known.chain();
   if (const EngineDescriptor& engine = chain.of_slot(merged.history.last).configuration.descriptor(); !engine.signs)
     out.push_back(fmt::format("{} signs nothing, so take exports only from hosts that you trust.", engine.title));
-  return {is_nothing_lost, std::move(out)};
+  return report;
 }
 
 }  // namespace breakwater

@@ -20,7 +20,7 @@ struct Manifest {
   FirstState last_state;  // of the old group; the file calls it "snapshot"
   Signatures signatures;
   std::string toml;
-  bool has_until = false;   // the plan drops the exported slots after `last_state`
+  bool has_until = false;   // the plan drops all slots after `last_state`
   bool fences_all = false;  // slots may be lost, so the new group ends all leases and epochs of the old one
   std::optional<AgreedTime> clock = {};  // the planner's clock, if the plan sets agreed time back
 

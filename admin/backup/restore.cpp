@@ -159,10 +159,16 @@ void expect_old_group_stopped(const MergedExports& merged, const ClusterDir& old
 }
 
 // Like report_loss(). If that finds no loss, it also asks whether the old group still runs, which takes seconds.
-LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
-  const LossReport loss = report_loss(merged, old, own_id);
+LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const AcceptedLosses& accepted,
+                                    const Digest& own_id = {}) {
+  const LossReport loss = report_loss(merged, old, accepted, own_id);
   merged.group_answers = loss.is_nothing_lost && ask_old_group(merged, old).has_value();
-  return merged.group_answers ? report_loss(merged, old, own_id) : loss;
+  return merged.group_answers ? report_loss(merged, old, accepted, own_id) : loss;
+}
+
+// A plan ends all leases and epochs only if it has accepted that slots may be lost.
+AcceptedLosses accepted_in(const Manifest& manifest, const RestoreInput& input) {
+  return {.later_slots = manifest.has_until, .risk = manifest.fences_all, .successor = input.abandons_successor};
 }
 
 // Returns the slot above which a new group must begin.
@@ -172,8 +178,7 @@ SequenceNumber last_used_slot(const MergedExports& merged, const ClusterDir& old
   return last;
 }
 
-void expect_plan_still_holds(const Manifest& manifest, const LossReport& loss, const ClusterDir& old,
-                             const RestoreInput& input) {
+void expect_no_restore_since_plan(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
   const SequenceNumber first = manifest.group(input.manifest).first_state.slot;
   for (const RestoreMark& mark : restore_marks(old, manifest.id())) {
     if (first > mark.applied_at) continue;
@@ -182,11 +187,22 @@ void expect_plan_still_holds(const Manifest& manifest, const LossReport& loss, c
                     "keep that group, or make a new plan with this --dir",
                     input.manifest, mark.successor));
   }
-  if (manifest.fences_all || loss.is_nothing_lost) return;
-  throw refused(
-      fmt::format("{} lets leases and epochs go on, but slots may be lost; give the same exports as to 'plan', or make "
-                  "a new plan with this --dir. {}",
-                  input.manifest, loss.sentences.front()));
+}
+
+void expect_plan_still_holds(const Manifest& manifest, const LossReport& loss, const ClusterDir& old,
+                             const RestoreInput& input) {
+  expect_no_restore_since_plan(manifest, old, input);
+  if (!manifest.fences_all && !loss.is_nothing_lost) {
+    throw refused(
+        fmt::format("{} lets leases and epochs go on, but slots may be lost; give the same exports as to 'plan', or "
+                    "make a new plan with this --dir. {}",
+                    input.manifest, loss.sentences.front()));
+  }
+  std::vector<Gap> gaps = loss.gaps;
+  for (Gap& gap : gaps) {
+    if (gap.accepted_by != kAbandonSuccessor) gap.accepted_by += " in a new plan";
+  }
+  expect_accepted(gaps);
 }
 
 void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
@@ -244,7 +260,7 @@ std::vector<ReplicaId> members_to_fill(const ClusterDir& cluster) {
 }  // namespace
 
 RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
-                         std::optional<SequenceNumber> until) {
+                         std::optional<SequenceNumber> until, bool risks_lost_slots) {
   expect_supported_lmdb();
   if (options.requests.empty() == input.into.empty())
     throw UserError("give --request for each host, or --into NEW_DIR to make all keys on this machine");
@@ -271,8 +287,9 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   }
   fit_log_window(chosen, known.limits);
   Manifest manifest{old.config.cluster, {merged.history.last, merged.history.root}, {}, {}};
-  const LossReport loss = report_loss_after_asking(merged, old);
-  manifest.has_until = merged.history.available > merged.history.last;
+  manifest.has_until = until == merged.history.last;
+  const LossReport loss =
+      report_loss_after_asking(merged, old, {manifest.has_until, risks_lost_slots, input.abandons_successor});
   manifest.fences_all = !loss.is_nothing_lost;
   if (merged.first_time < merged.history.time) manifest.clock = AgreedTime(now.value);
   const double usage = manifest.clock ? call_table_usage(merged, chosen.protocol.service) : 0;
@@ -282,6 +299,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   if (const auto error = validation_error(next)) throw UserError("--request: " + *error);
   manifest.toml = to_toml(next);
   manifest.group("the new cluster.toml");
+  expect_accepted(loss.gaps);
 
   if (!made.empty() && create_directories_durably(input.into))
     std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
@@ -311,8 +329,9 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
                     "the latest cluster.toml and the same exports",
                     input.manifest, old.cluster_file().string()));
   }
-  const LossReport loss =
-      as.empty() ? report_loss_after_asking(merged, old, manifest.id()) : report_loss(merged, old, manifest.id());
+  const AcceptedLosses accepted = accepted_in(manifest, input);
+  const LossReport loss = as.empty() ? report_loss_after_asking(merged, old, accepted, manifest.id())
+                                     : report_loss(merged, old, accepted, manifest.id());
   expect_plan_still_holds(manifest, loss, old, input);
   if (as.empty()) return plan_of(std::move(manifest), merged, loss);
   const SecretKeys keys = keys_of_client(old, as);
@@ -326,7 +345,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
 }
 
 // Takes the operators who may sign from cluster.toml only: where slots are unsigned, an export can name any operator.
-ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
+AppliedRestore apply_restore(const ClusterDir& old, const RestoreInput& input) {
   expect_supported_lmdb();
   const Manifest manifest = read_manifest(input.manifest);
   MergedExports merged = merge_exports_for(manifest, old, input);
@@ -337,7 +356,8 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
         "group's latest cluster.toml",
         count, old.cluster_file().string(), input.manifest, needed));
   }
-  expect_plan_still_holds(manifest, report_loss(merged, old, manifest.id()), old, input);
+  const LossReport loss = report_loss(merged, old, accepted_in(manifest, input), manifest.id());
+  expect_plan_still_holds(manifest, loss, old, input);
   ClusterDir cluster{input.into, manifest.group(input.manifest)};
   cluster.config.log = old.config.log;
   const audit::ExportFile first{.sequence = cluster.config.first_state.slot,
@@ -351,13 +371,14 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   act_as_owner_of(cluster.dir);
   for (const ReplicaId id : members_to_fill(cluster)) fill_store(cluster, id, first, true);
   mark_as_restored(old, manifest.id(), std::max(first.sequence, slot_of_now()));
-  if (std::filesystem::exists(cluster.cluster_file())) return cluster;
+  expect_no_restore_since_plan(manifest, old, input);  // of two that run at once, at least one sees the other's mark
+  if (std::filesystem::exists(cluster.cluster_file())) return {cluster, loss.gaps};
   for (const char* name : {"clients", "gateway-token"}) {
     if (::access((old.dir / name).c_str(), R_OK) != 0) continue;
     copy_durably(old.dir / name, cluster.dir / name);
   }
   or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
-  return cluster;
+  return {cluster, loss.gaps};
 }
 
 }  // namespace breakwater

@@ -17,6 +17,7 @@ struct RestoreInput {
   const Program& program;               // executes the exported slots
   bool trusts_state = false;            // the operator accepts a state that nothing proves
   bool risks_double_execution = false;  // the operator lets agreed time go back although slots are missing
+  bool abandons_successor = false;      // the operator gives up the group that an earlier restore has founded
 };
 
 struct RestorePlan {
@@ -31,18 +32,24 @@ struct RestorePlan {
 
 // Writes the manifest, without signatures. The new members come from the key request files in `options.requests`.
 // Without those, they get the old addresses as changed by the other options, and their keys and unused stores are made
-// in `input.into`. Slots above `until` are dropped, which the manifest records for the later steps.
+// in `input.into`. Slots above `until` are dropped. It refuses any other loss of slots, and a possible one unless
+// `risks_lost_slots`. The manifest records both choices for the later steps.
 RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
-                         std::optional<SequenceNumber> until);
+                         std::optional<SequenceNumber> until, bool risks_lost_slots);
 
 // Checks the manifest against `old` and the exports. Unless `as` is empty, it then adds the signature of that
 // operator, unless who_still_answers() names somebody. Like apply_restore(), it refuses a manifest that is older than
-// another applied restore, or that lets leases go on although slots may be lost.
+// another applied restore, or that has not accepted a loss which this machine can see.
 RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as);
 
+struct AppliedRestore {
+  ClusterDir cluster;
+  std::vector<Gap> gaps;  // all accepted
+};
+
 // Fills the blank stores in `input.into`, copies the clients' directories and the gateway's token from `old`, and
-// writes cluster.toml last. Returns the new cluster. Running it again finishes an interrupted run, and never touches a
+// writes cluster.toml last. Running it again finishes an interrupted run, and never touches a
 // store that was filled. A root process continues as the owner of `input.into`.
-ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input);
+AppliedRestore apply_restore(const ClusterDir& old, const RestoreInput& input);
 
 }  // namespace breakwater

@@ -21,16 +21,18 @@ struct RestoreArguments {
   ChangeOptions change_options;
   std::optional<std::uint64_t> until;
   bool dry_run = false, trusts_state = false, risks_double_execution = false;
+  bool risks_lost_slots = false, abandons_successor = false;
 
   RestoreInput input(const GlobalOptions& options) const {
     if (files.size() < 2) throw UserError("give the files from 'store export', and then the name of the manifest");
-    return {
-        {files.begin(), files.end() - 1}, files.back(), into, options.program, trusts_state, risks_double_execution};
+    return {{files.begin(), files.end() - 1}, files.back(),      into, options.program, trusts_state,
+            risks_double_execution,           abandons_successor};
   }
   std::string command(const ClusterDir& old, std::string step, const std::string& options = "") const {
     for (const std::string& file : files) step += " " + shell_word(file);
     if (trusts_state) step += " --trust-state";
     if (risks_double_execution) step += " --risk-double-execution";
+    if (abandons_successor) step += fmt::format(" {}", kAbandonSuccessor);
     return command_for(old.dir, "group restore " + step + options);
   }
 };
@@ -130,10 +132,11 @@ CommandResult manifest_result(const RestoreArguments& a, const ClusterDir& old, 
   if (signers.size() < needed)
     text.add("next, with the old group stopped, each signer in turn: {}", a.command(old, "sign"));
   else text.add("next, wherever the new keys are: {}", a.command(old, "apply", " --into NEW_DIR"));
-  return {json, text};
+  return {.json = json, .text = text, .gaps = plan.loss.gaps};
 }
 
-CommandResult applied_result(const ClusterDir& cluster) {
+CommandResult applied_result(const AppliedRestore& applied) {
+  const ClusterDir& cluster = applied.cluster;
   Lines text("{} holds the group {}, which begins with slot {}", cluster.dir.string(), cluster.id().substr(0, 16),
              cluster.config.first_state.slot.value + 1);
   bool has_any_store = false, runs_here = false;
@@ -155,7 +158,7 @@ CommandResult applied_result(const ClusterDir& cluster) {
       "Give its cluster.toml to all clients, gateways and learners, and restart them. The old group must never run "
       "again.");
   text.add("next: {}", runs_here ? start_command(cluster) : command_for(cluster.dir, "status --wait"));
-  return {restore_json("restored", cluster.config), text};
+  return {.json = restore_json("restored", cluster.config), .text = text, .gaps = applied.gaps};
 }
 
 }  // namespace
@@ -175,8 +178,12 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
     step.add_flag("--trust-state", a->trusts_state, "accept an export's state even if no signatures prove it");
     step.add_flag("--risk-double-execution", a->risks_double_execution,
                   "set a wrong agreed time back even if the exports lack old slots, whose calls could execute twice");
+    step.add_flag(kAbandonSuccessor, a->abandons_successor,
+                  "give up the group that an earlier restore has founded, with all its bookings");
     step.runs([&options, run] {
-      return run_group_command(options, [&] { options.printer().print(run(open_cluster(options.cluster()))); });
+      CommandResult result;
+      const int exit_code = run_group_command(options, [&] { result = run(open_cluster(options.cluster())); });
+      return exit_code == kDone ? result : CommandResult{.exit_code = exit_code};
     });
     return step;
   };
@@ -184,7 +191,8 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
   Subcommand step =
       add_step("plan", "write the new group's manifest; --dir is the old group", [&options, a](const ClusterDir& old) {
         const auto until = a->until ? std::optional(SequenceNumber(*a->until)) : std::nullopt;
-        return manifest_result(*a, old, plan_restore(old, a->input(options), a->change_options, until), "planned");
+        const RestorePlan plan = plan_restore(old, a->input(options), a->change_options, until, a->risks_lost_slots);
+        return manifest_result(*a, old, plan, "planned");
       });
   ChangeOptions& changes = a->change_options;
   const Option request = step.add_repeatable("--request", changes.requests,
@@ -195,6 +203,8 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
   request.excludes(step.add_repeatable("--remove", changes.remove, "leave out this replica"));
   request.excludes(step.add_repeatable("--move", changes.move, "ID=HOST[:PORT]: give this replica another address"));
   step.add_option("--until", a->until, "SLOT: leave out all later slots, such as one whose command stops the service");
+  step.add_flag(kRiskLostSlots, a->risks_lost_slots,
+                "go on even if the exports cannot prove that they have all that the old group has decided");
   step.add_repeatable("--set", changes.set, "NAME=VALUE: change a setting under [protocol]");
 
   step = add_step("sign", "check the manifest, and sign it as an operator", [&options, a](const ClusterDir& old) {

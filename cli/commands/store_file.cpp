@@ -18,7 +18,10 @@ struct FileArguments {
   std::uint32_t replica = 0;
   std::string file, roster;
   ExportSource source;
+  bool allows_stale = false, allows_incomplete = false;
 };
+
+constexpr const char* kAllowIncomplete = "--allow-incomplete";
 
 std::vector<std::uint32_t> signers_of(const ExportFile& file) {
   std::vector<std::uint32_t> ids;
@@ -60,7 +63,7 @@ std::string described(const ExportFile& file, const Chain& chain) {
                        reconfiguration->next.number, signers);
   }
   if (file.certificate) return text + ", certified by " + signers;
-  if (audit::lacks_certificate(file, chain)) return text + "; it has no certificate, so also export the other members";
+  if (audit::lacks_certificate(file, chain)) return text + "; it has no certificate";
   if (file.slot.empty()) return text + ", the state from which the group was restored";
   return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
 }
@@ -82,28 +85,41 @@ std::string time_and_age(AgreedTime time) {
   return fmt::format("{}, {} ago", utc_text(time.value), age);
 }
 
-// Returns what is doubtful about the export. The caller puts the file's name in front of each line.
-std::vector<std::string> export_warnings(const ExportFile& file) {
+// Returns what the export lacks, or may lack. Each sentence needs the file's name in front. `written` is null unless
+// this command has written the export.
+std::vector<Gap> gaps_of(const ExportFile& file, const Chain& chain, const WrittenExport* written,
+                         const FileArguments& a) {
+  std::vector<Gap> gaps;
+  const auto incomplete = [&](const char* kind, const char* what) {
+    gaps.push_back({kind, what, kAllowIncomplete, a.allows_incomplete});
+  };
+  const auto stale = [&](std::string what) { gaps.push_back({"stale", std::move(what), kAllowStale, a.allows_stale}); };
+
   const audit::Origin& origin = file.origin;
-  if (origin.made_at == AgreedTime()) return {};  // run_import() has dropped the origin
-  std::vector<std::string> lines;
-  if (origin.is_incomplete)
-    lines.emplace_back(
+  if (origin.is_incomplete) {
+    incomplete(
+        "damaged",
         "is incomplete: its store is damaged, and it holds only what still verifies; export all other stores too");
+  }
+  if (audit::lacks_certificate(file, chain))
+    incomplete("uncertified", "has a checkpoint that no quorum has signed; export the members' stores too");
+  if (origin.made_at != AgreedTime() && !origin.last_root)
+    incomplete("not_executed", "has slots that its host could not execute; 'group restore plan' may need --until");
+
   if (origin.group_slot > std::max(file.last_held(), file.last_decided().plus(file.undecided.size()))) {
-    lines.push_back(fmt::format("is stale: its store was behind, at slot {} of at least {}; export another store too",
-                                file.last_held().value, origin.group_slot.value));
+    stale(fmt::format("is stale: its store was behind, at slot {} of at least {}; export another store too",
+                      file.last_held().value, origin.group_slot.value));
   } else if (origin.was_cut_off) {
-    lines.emplace_back(
+    stale(
         "may be stale: the owner of its store was stopped, silent or cut off from a quorum; export another store too");
   } else if (origin.is_old_copy) {
-    lines.emplace_back("may be stale: its store is an old copy; export another store too");
-  } else if (seconds_ago(origin.made_at) >= 2 * kSecondsPerDay) {
-    lines.push_back(fmt::format("may be stale: it was made at {}; make a new export", time_and_age(origin.made_at)));
+    stale("may be stale: its store is an old copy; export another store too");
   }
-  if (!origin.last_root)
-    lines.emplace_back("has slots that its host could not execute; 'group restore plan' may need --until");
-  return lines;
+  if (written == nullptr) return gaps;
+  for (const std::filesystem::path& other : written->unreadable)
+    stale("may be stale: an unreadable copy may have later slots; also export with --from " +
+          printable(other.string()));
+  return gaps;
 }
 
 Json file_json(const ExportFile& file, const Chain& chain) {
@@ -124,8 +140,8 @@ Json file_json(const ExportFile& file, const Chain& chain) {
           {"signers", signers_of(file)}};
 }
 
-// `name` is the file or the store that holds the export. `written` is null unless this command has written it.
-CommandResult export_result(const Chain& chain, const ExportFile& file, const std::string& name,
+// `name` is the file or the store that holds the export.
+CommandResult export_result(const FileArguments& a, const Chain& chain, const ExportFile& file, const std::string& name,
                             const WrittenExport* written = nullptr) {
   Json json = file_json(file, chain);
   Lines text("{}: {}", name, described(file, chain));
@@ -138,24 +154,31 @@ CommandResult export_result(const Chain& chain, const ExportFile& file, const st
   if (const AgreedTime time = audit::time_of_last_slot(file, chain); time.value > 0)
     text.add("  its last slot is from {}", time_and_age(time));
 
-  std::vector<std::string> warnings = export_warnings(file);
   if (written != nullptr) {
     json["store"] = printable(written->store.string());
     text.add("  it was read from {}", printable(written->store.string()));
-    for (const std::filesystem::path& other : written->unreadable)
-      warnings.push_back("may be stale: an unreadable copy may have later slots; also export with --from " +
-                         printable(other.string()));
   }
-  json["warnings"] = warnings;
-  for (const std::string& line : warnings) warn("warning: {} {}", name, line);
-  return {json, text};
+
+  std::vector<Gap> gaps = gaps_of(file, chain, written, a);
+  json["warnings"] = Json::array();
+  for (Gap& gap : gaps) {
+    json["warnings"].push_back(gap.what);
+    gap.what = fmt::format("{} {}{}", name, written != nullptr ? "is written, but it " : "", gap.what);
+  }
+  // Age alone is no gap: the export has all that the group had decided when it was made.
+  if (const AgreedTime made_at = file.origin.made_at; made_at.value > 0 && seconds_ago(made_at) >= 2 * kSecondsPerDay) {
+    const std::string old = fmt::format("may be stale: it was made at {}; make a new export", time_and_age(made_at));
+    json["warnings"].push_back(old);
+    warn("warning: {} {}", name, old);
+  }
+  return {.json = json, .text = text, .gaps = gaps};
 }
 
 CommandResult run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const WrittenExport written = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
-  return export_result(audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
+  return export_result(a, audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
 }
 
 CommandResult run_import(const GlobalOptions& options, const FileArguments& a) {
@@ -164,7 +187,7 @@ CommandResult run_import(const GlobalOptions& options, const FileArguments& a) {
   file.decided = file.undecided = {};  // only the checkpoint is imported; the learner fetches later slots
   file.after_gap.clear();
   file.origin = {};
-  return export_result(audit::chain_with(file, cluster.config.chain()), file,
+  return export_result(a, audit::chain_with(file, cluster.config.chain()), file,
                        (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
 }
 
@@ -172,7 +195,7 @@ CommandResult run_verify(const GlobalOptions& options, const FileArguments& a) {
   const auto config = or_throw(load_cluster_config(options.roster(a.roster)));
   const ClusterDir cluster{options.cluster(), config};
   const auto [chain, files] = read_exports({a.file}, cluster, audit::Uncertified::refuse);
-  return export_result(chain, files.at(a.file), a.file);
+  return export_result(a, chain, files.at(a.file), a.file);
 }
 
 }  // namespace
@@ -197,8 +220,13 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   add("import", "load an export's checkpoint into the empty store of a learner", run_import)
       .add_option("--id", a->replica, "the replica to import into")
       .required();
-  add("verify", "check an export against the group's public keys", run_verify)
-      .add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");
+  const Subcommand verifying = add("verify", "check an export against the group's public keys", run_verify);
+  verifying.add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");
+  for (const Subcommand& command : {exporting, verifying}) {
+    command.add_flag(kAllowStale, a->allows_stale, "succeed even if the store was behind the group, or may have been");
+    command.add_flag(kAllowIncomplete, a->allows_incomplete,
+                     "succeed even if a restore needs more than this export, for example because its store is damaged");
+  }
 }
 
 }  // namespace breakwater::cli
