@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iostream>
 #include <set>
 #include <utility>
 
@@ -18,7 +17,7 @@
 namespace breakwater {
 
 std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
-  std::map<std::string, std::uint32_t> out = {{"default", 10}};
+  std::map<std::string, std::uint32_t> out;
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t end = std::min(text.find(',', at), text.size());
     const std::string_view item = std::string_view(text).substr(at, end - at);
@@ -68,8 +67,46 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
   }
 }
 
-std::uint32_t TraceReplay::capacity_of(const std::string& suite_class) const {
-  return capacities_.at(capacities_.contains(suite_class) ? suite_class : "default");
+std::optional<std::uint32_t> TraceReplay::given_capacity(const std::string& suite_class) const {
+  const auto given = capacities_.find(capacities_.contains(suite_class) ? suite_class : "default");
+  return given == capacities_.end() ? std::nullopt : std::optional(given->second);
+}
+
+std::optional<std::vector<Bytes>> TraceReplay::ask(std::vector<Bytes> commands) {
+  std::optional<std::vector<Bytes>> results;
+  operator_.submit(std::move(commands), timeout_, [&](const RequestOutcome& outcome) {
+    if (outcome.status == ReplyStatus::executed) results = outcome.results;
+  });
+  while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
+  return results;
+}
+
+bool TraceReplay::check_capacities(const std::string& voyage, const std::set<std::string>& classes) {
+  std::map<std::string, std::uint32_t> suites;
+  for (booking::Show show{voyage, {}, {}};;) {
+    const auto results = ask({booking::encode(show)});
+    const auto result = results ? booking::decode_result(results->front()) : std::nullopt;
+    const auto* const page = result ? std::get_if<booking::VoyageView>(&result->view) : nullptr;
+    if (page == nullptr) return false;
+    for (const booking::SuiteView& suite : page->suites) ++suites[suite.suite_class];
+    if (!page->has_more) break;
+    show.after = page->suites.back().suite;
+  }
+
+  for (const std::string& suite_class : classes) {
+    if (suites[suite_class] == given_capacity(suite_class)) continue;
+    throw UserError(
+        fmt::format("class {} of voyage {} exists with {}, but --capacity says {}; correct that, or leave it out",
+                    suite_class, voyage, plural(suites[suite_class], "suite"), capacity_of(suite_class)));
+  }
+  return true;
+}
+
+static UserError cannot_open(booking::Reason reason) {
+  return UserError(fmt::format("a class could not be opened ({}); {}", name_of(reason),
+                               reason == booking::Reason::capacity_reached
+                                   ? "raise max_suites with 'group change --set'"
+                                   : "use shorter names, or fewer suites (--capacity)"));
 }
 
 bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
@@ -80,8 +117,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   std::map<std::string, std::uint64_t> suites_of;  // by voyage; an earlier replay may have opened them all
   for (const auto& [voyage, suite_class] : classes) suites_of[voyage] += capacity_of(suite_class);
 
-  std::map<booking::Reason, std::size_t> refused;
-  bool known = true;
+  std::map<std::string, std::set<std::string>> existing;  // by voyage: the classes whose size --capacity names
   std::vector<Bytes> again;  // sent one by one, because a voyage with more classes costs more work
   for (auto next = classes.begin(); (next != classes.end() || !again.empty()) && !was_interrupted();) {
     std::vector<Bytes> bundle;
@@ -96,39 +132,29 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
       if (work > kMaxExtraWork) break;
       bundle.push_back(booking::encode(booking::Open{voyage, suite_class, suites, {}}));
     }
-    operator_.submit(bundle, timeout_, [&](const RequestOutcome& o) {
-      known = known && o.status == ReplyStatus::executed;
-      for (std::size_t i = 0; i < std::min(o.results.size(), bundle.size()); ++i) {
-        const auto result = booking::decode_result(o.results[i]);
-        if (!result || result->accepted) continue;
-        if (result->reason == booking::Reason::voyage_exists) ++existed_;
-        else if (result->reason == booking::Reason::too_much_at_once && bundle.size() > 1) again.push_back(bundle[i]);
-        else ++refused[result->reason];
-      }
-    });
-    while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
-    if (!known) return false;
+    const std::optional<std::vector<Bytes>> results = ask(bundle);
+    if (!results) return false;
+    for (std::size_t i = 0; i < std::min(results->size(), bundle.size()); ++i) {
+      const auto result = booking::decode_result((*results)[i]);
+      if (!result || result->accepted || result->reason == booking::Reason::voyage_closed) continue;
+      const auto command = booking::decode_command(bundle[i]);
+      const auto* const open = command ? std::get_if<booking::Open>(&*command) : nullptr;
+      if (result->reason == booking::Reason::too_much_at_once && bundle.size() > 1) again.push_back(bundle[i]);
+      else if (result->reason != booking::Reason::voyage_exists || open == nullptr) throw cannot_open(result->reason);
+      else if (given_capacity(open->suite_class)) existing[open->voyage].insert(open->suite_class);
+      else has_classes_of_unknown_size_ = true;
+    }
   }
-  for (const auto& [reason, count] : refused) {
-    std::cerr << "breakwater: " << plural(count, "class", "classes") << " could not be opened (" << name_of(reason)
-              << "), so nobody can book there; "
-              << (reason == booking::Reason::capacity_reached ? "raise max_suites with 'group change --set'\n"
-                                                              : "use shorter names, or fewer suites (--capacity)\n");
-  }
-  if (existed_ > 0 && !arguments_.capacity.empty()) {
-    std::cerr << "breakwater: "
-              << plural(existed_, "class already exists and keeps its", "classes already exist and keep their")
-              << " suites; "
-              << "--capacity applies only to new classes\n";
-  }
-  return true;
+  return !was_interrupted() && std::ranges::all_of(existing, [&](const auto& voyage) {
+    return check_capacities(voyage.first, voyage.second);
+  });
 }
 
 void TraceReplay::run(const std::vector<TraceEvent>& events) {
   std::vector<TraceQueue> queues(desks_.size());
   for (const TraceEvent& event : events) {
-    // A class that existed before may have any size.
-    const std::uint32_t suites = existed_ > 0 ? booking::kMaxSuitesPerClass : capacity_of(event.suite_class);
+    const std::uint32_t suites =
+        has_classes_of_unknown_size_ ? booking::kMaxSuitesPerClass : capacity_of(event.suite_class);
     queues[desk_of(event.booking, desks_.size())].push(event, suites);
   }
   started_ = finished_ = ClientProxy::Clock::now();

@@ -1,4 +1,4 @@
-// Sends a booking trace to a live group, and counts the outcomes. Progress and warnings go to stderr.
+// Sends a booking trace to a live group, and counts the outcomes. Progress goes to stderr.
 #pragma once
 
 #include "bench/live/booking_trace.hpp"
@@ -19,7 +19,8 @@ class TraceReplay {
  public:
   TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
 
-  // Opens every (voyage, class) of the trace. Returns false if a request got no answer.
+  // Opens every (voyage, class) of the trace. Returns false if a request got no answer. Throws UserError if a class
+  // cannot be opened, or exists with another size than --capacity gives it.
   bool open_voyages(const std::vector<TraceEvent>& events);
 
   void run(const std::vector<TraceEvent>& events);
@@ -30,8 +31,16 @@ class TraceReplay {
 
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
+  static constexpr std::uint32_t kDefaultCapacity = 10;
 
-  std::uint32_t capacity_of(const std::string& suite_class) const;
+  std::optional<std::uint32_t> given_capacity(const std::string& suite_class) const;
+  std::uint32_t capacity_of(const std::string& suite_class) const {
+    return given_capacity(suite_class).value_or(kDefaultCapacity);
+  }
+  // Sends one request as the operator, and waits for its results. Returns nothing if it got none.
+  std::optional<std::vector<Bytes>> ask(std::vector<Bytes> commands);
+  // Compares these classes of an open voyage with --capacity. It returns and throws like open_voyages().
+  bool check_capacities(const std::string& voyage, const std::set<std::string>& classes);
   void count(const RequestOutcome& outcome, std::size_t sent);
   // Sends the queue's next commands as one request. Returns false if none may be sent now.
   bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
@@ -39,7 +48,7 @@ class TraceReplay {
   std::chrono::milliseconds timeout_;
   const ReplayArguments& arguments_;
   const std::map<std::string, std::uint32_t> capacities_;
-  std::size_t existed_ = 0;  // classes that were open already
+  bool has_classes_of_unknown_size_ = false;  // they were open already, and --capacity does not name them
   std::shared_ptr<ClientIo> io_;
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;

@@ -48,9 +48,11 @@ int wait_until_in_sync(const GlobalOptions& options) {
                               return report.second.executed >= *mark;
                             });
     if (is_in_sync || is_forked || ClientProxy::Clock::now() >= deadline) {
-      options.printer().print(status_result(snapshot, diagnosis));
-      if (!is_in_sync) warn("the replicas are not in sync; see {}", command_for(snapshot.cluster.dir, "doctor"));
-      return is_in_sync ? kDone : kUnknown;
+      CommandResult result = status_result(snapshot, diagnosis);
+      if (!is_in_sync)
+        result.gaps = {
+            {"not_in_sync", "the replicas are not in sync; see " + command_for(snapshot.cluster.dir, "doctor")}};
+      return options.printer().finish(result);
     }
     mark = all_vote ? std::optional(snapshot.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
   }

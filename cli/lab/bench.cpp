@@ -23,14 +23,35 @@ BenchProgress progress_on_stderr() {
 
 // The harm that a fault does is a result, and no failure. The command fails if the attack never happened, or if safety
 // was violated under a fault that the engine must tolerate.
-int exit_code_of(const bench::Measurement& measured) {
-  if (!measured.omissions().empty()) return kRefused;
-  if (!measured.attack || measured.attack->audit.empty()) return measured.failure ? kUnknown : kDone;
-
+bool has_failed(const bench::Measurement& measured) {
+  if (!measured.omissions().empty()) return true;
   const bench::BenchCase& c = measured.bench_case;
   const std::size_t tolerated_liars = c.kind.engine->signs && !c.kind.is_insecure() ? c.kind.quorums().f : 0;
   const bool must_be_safe = measured.lies.size() <= tolerated_liars && c.scenario.mutant.empty();
-  return must_be_safe && measured.attack->audit == "violated" ? kRefused : kDone;
+  return must_be_safe && measured.attack && measured.attack->audit == "violated";
+}
+
+// An attack that was audited is a result, even if it has left no group to measure.
+bool lacks_result(const bench::Measurement& measured) {
+  if (measured.attack && !measured.attack->audit.empty()) return false;
+  return measured.failure || measured.valid_windows() == 0;
+}
+
+CommandResult judged(CommandResult printed, const bench::Result& result) {
+  if (!result.ended_early.empty()) {
+    printed.gaps = {{"ended_early", fmt::format("bench ended early: {}{}", result.ended_early,
+                                                result.dirs.empty() ? "; nothing is left running" : "")}};
+    return printed;
+  }
+  for (const bench::MeasuredPoint& point : result.points) {
+    for (const bench::Measurement& measured : point.cases) {
+      if (has_failed(measured)) printed.exit_code = kRefused;
+      if (!lacks_result(measured)) continue;
+      printed.gaps.push_back({"not_measured", fmt::format("{} has no valid measurement: {}", measured.bench_case.name(),
+                                                          *measured.invalid_reason())});
+    }
+  }
+  return printed;
 }
 
 int bench_command(Subcommand command, const GlobalOptions& options, const BenchOptions& a) {
@@ -43,19 +64,9 @@ int bench_command(Subcommand command, const GlobalOptions& options, const BenchO
   const bench::Result result = run_bench(run, progress);
   progress("");
   const CommandResult printed = bench_result(result, a.p99_bound_ms(run));
-  options.printer().print(printed);
+  const int exit_code = options.printer().finish(judged(printed, result));
   if (!result.points.empty()) a.files.write(printed.json);
-
-  if (!result.ended_early.empty()) {
-    warn("bench ended early: {}{}", result.ended_early, result.dirs.empty() ? "; nothing is left running" : "");
-    return kUnknown;
-  }
-  for (const bench::MeasuredPoint& point : result.points) {
-    for (const bench::Measurement& measured : point.cases) {
-      if (const int code = exit_code_of(measured); code != kDone) return code;
-    }
-  }
-  return kDone;
+  return exit_code;
 }
 
 }  // namespace

@@ -104,15 +104,11 @@ CommandResult change_strategy(const GlobalOptions& options, const ByzantineWords
     text.add("A former liar counts as faulty, and keeps any conviction, until you run: {}",
              command_for(cluster.dir, "fault reset"));
   }
-  if (!unconfirmed.empty()) {
-    warn("{} did not confirm the change in time; to see if it was made, run: {}", named_replicas(unconfirmed),
-         command_for(cluster.dir, "status"));
-  }
-  return {{{"strategy", or_null(a.strategy)},
-           {"confirmed", events::numbers_of(ids)},
-           {"unconfirmed", events::numbers_of(unconfirmed)}},
-          text,
-          unconfirmed.empty() ? kDone : kUnknown};
+  return {.json = {{"strategy", or_null(a.strategy)},
+                   {"confirmed", events::numbers_of(ids)},
+                   {"unconfirmed", events::numbers_of(unconfirmed)}},
+          .text = text,
+          .gaps = unconfirmed_by(unconfirmed, cluster)};
 }
 
 ByzantineWords read_byzantine(const std::string& text) {

@@ -1,6 +1,7 @@
 // links: adds delay, a bandwidth limit or loss to the network links between running replicas, cuts them, or heals them.
 #include "cli/commands/commands.hpp"
 #include "cli/lab/region_options.hpp"
+#include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
 #include "lab/live/fault_commands.hpp"
@@ -120,11 +121,9 @@ CommandResult links(const GlobalOptions& options, const LinksArguments& a) {
                {"bandwidth_kbit", or_null(a.kbit_per_s)},
                {"unconfirmed", events::numbers_of(change.unconfirmed)}};
   json.update(change.json);
-  const bool is_confirmed = change.unconfirmed.empty();
-  return {
-      json,
-      is_confirmed ? change.text : Lines("{} did not confirm the change in time", named_replicas(change.unconfirmed)),
-      is_confirmed ? kDone : kUnknown};
+  return {.json = json,
+          .text = change.unconfirmed.empty() ? change.text : Lines(),
+          .gaps = unconfirmed_by(change.unconfirmed, cluster)};
 }
 
 }  // namespace

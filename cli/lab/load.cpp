@@ -53,7 +53,12 @@ CommandResult load_result(const LoadTotals& totals, double seconds, const std::s
     json["cleanup"] = cleanup;
     text.add("{}", cleanup);
   }
-  return {json, text};
+
+  std::vector<Gap> gaps;
+  if (totals.unknown > 0)
+    gaps.push_back({"unknown", plural(totals.unknown, "command") + " got no answer, and may have executed"});
+  if (!totals.not_sent.empty()) gaps.push_back({"unsent", "some commands were not sent"});
+  return {.json = json, .text = text, .gaps = gaps};
 }
 
 struct LoadArguments {
@@ -92,7 +97,7 @@ void run_load(BenchLoad& load, const LoadArguments& a, BenchLoad::Clock::time_po
   } while (Clock::now() < end);
 }
 
-int load_command(const GlobalOptions& options, const LoadArguments& a) {
+CommandResult load_command(const GlobalOptions& options, const LoadArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   catch_interrupts();
   const std::chrono::milliseconds timeout = options.timeout_or(30);
@@ -113,15 +118,31 @@ int load_command(const GlobalOptions& options, const LoadArguments& a) {
   constexpr std::chrono::milliseconds kAfterInterrupt{3000};
   const std::string left = load ? load->clean_up(was_interrupted() ? std::min(timeout, kAfterInterrupt) : timeout) : "";
   const LoadTotals totals = load ? load->totals() : LoadTotals{};
-  options.printer().print(load_result(totals, elapsed.count(), left));
-  if (!failure.empty()) warn("{}", failure);
-  return failure.empty() && totals.unknown == 0 && totals.not_sent.empty() ? kDone : kUnknown;
+  CommandResult result = load_result(totals, elapsed.count(), left);
+  if (!failure.empty()) result.gaps.push_back({"ended_early", failure});
+  return result;
 }
 
-int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
+// Returns why the replay has left out commands, if it has.
+std::optional<Gap> send_trace(TraceReplay& run, const std::vector<TraceEvent>& events, const ClusterDir& cluster) {
+  const auto unsent = [&](const std::string& why) {
+    return Gap{"unsent", (was_interrupted() ? "interrupted" : why) + "; unsent commands are left out"};
+  };
+  const std::string status = command_for(cluster.dir, "status");
+  try {
+    if (!run.open_voyages(events))
+      return unsent("the group did not answer in time when the voyages were opened; see: " + status);
+    run.run(events);
+  } catch (const UserError& error) {  // still report the results so far
+    return unsent(error.what());
+  }
+  if (run.settle().commands == events.size()) return std::nullopt;
+  return unsent("the group has stopped answering; see: " + status);
+}
+
+CommandResult replay(const GlobalOptions& options, const ReplayArguments& arguments) {
   const CsvFile file = read_csv(arguments.trace);
   const std::vector<TraceEvent> events = read_trace(file);
-  if (!file.has_last_line_end) warn("{} does not end with a newline; its last line is taken as complete", file.name);
   parse_capacities(arguments.capacity);  // report a mistake before anything is sent
   const ClusterDir cluster = open_cluster(options.cluster());
   std::uint32_t desks = 0;
@@ -133,32 +154,18 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
 
   catch_interrupts();
   if (is_stopped(cluster)) {
-    warn("no replica runs; start them with: {}", start_command(cluster));
-    options.printer().print(load_result({}, 0));
-    return kUnknown;
+    CommandResult nothing = load_result({}, 0);
+    nothing.gaps = {{"unsent", "no replica runs; start them with: " + start_command(cluster)}};
+    return nothing;
   }
 
   prefer_throughput();
   TraceReplay run(cluster, options.timeout_or(60), arguments);
-  const std::string status = command_for(cluster.dir, "status");
-  bool can_go_on = true;
-  if (run.open_voyages(events)) {
-    try {
-      run.run(events);
-    } catch (const UserError& error) {  // one desk cannot continue; still report the results so far
-      warn("{}; unsent commands are left out", error.what());
-      can_go_on = false;
-    }
-  } else if (!was_interrupted()) {
-    warn("the group did not answer in time when the voyages were opened; see: {}", status);
-    can_go_on = false;
-  }
-
+  const std::optional<Gap> unsent = send_trace(run, events, cluster);
   const LoadTotals& totals = run.settle();
-  if (totals.commands < events.size() && !was_interrupted() && can_go_on)
-    warn("the group has stopped answering; unsent commands are left out; see: {}", status);
-  options.printer().print(load_result(totals, run.seconds()));
-  return totals.commands < events.size() || totals.unknown > 0 ? kUnknown : kDone;
+  CommandResult result = load_result(totals, run.seconds());
+  if (unsent) result.gaps.push_back(*unsent);
+  return result;
 }
 
 }  // namespace

@@ -309,7 +309,8 @@ CommandResult shrink_scenario(const ScenarioArguments& a) {
   lines.add("{} became {} in {}; it fails as before: {}", scenario_size(original), scenario_size(small),
             plural(shrunk->runs, "run"), shrunk->failure);
   lines.add("the result is in {}, and the original in {}", out, copy);
-  if (!is_minimal) lines.add("the search ended at its limit; shrink the result again to go on");
+  std::vector<Gap> gaps;
+  if (!is_minimal) gaps = {{"not_minimal", "the search ended at its limit; shrink the result again to go on"}};
   return {{{"failure", shrunk->failure},
            {"file", out},
            {"original", copy},
@@ -317,7 +318,9 @@ CommandResult shrink_scenario(const ScenarioArguments& a) {
            {"steps", small.steps.size()},
            {"runs", shrunk->runs},
            {"is_minimal", is_minimal}},
-          lines};
+          lines,
+          kDone,
+          gaps};
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "admin/reconfig/operator_session.hpp"
+#include "core/text/named_replicas.hpp"
 #include "core/text/printable.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/key_files.hpp"
@@ -112,6 +113,12 @@ int as_operator(const GlobalOptions& options, const std::string& as,
       throw GroupCommandError(end.reason, fmt::format("{}. Note that {}", end.what(), *why));
     }
   });
+}
+
+std::vector<Gap> unconfirmed_by(const std::set<ReplicaId>& ids, const ClusterDir& cluster) {
+  if (ids.empty()) return {};
+  return {{"unconfirmed", fmt::format("{} did not confirm the change in time; to see if it was made, run: {}",
+                                      named_replicas(ids), command_for(cluster.dir, "status"))}};
 }
 
 Json member_json(const Member& member, std::string_view role) {

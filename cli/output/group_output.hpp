@@ -15,6 +15,9 @@ std::string operator_name(const ClusterDir& cluster, const std::string& as);
 // Like run_group_command(), but locks the cluster directory and gives `work` a session of that operator.
 int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(OperatorSession&)>& work);
 
+// Returns the gap of a change that these replicas have not confirmed, or none if there are no such replicas.
+std::vector<Gap> unconfirmed_by(const std::set<ReplicaId>& ids, const ClusterDir& cluster);
+
 Json member_json(const Member& member, std::string_view role);
 // `group show` adds the fields "name", "from", "to" and "members" to this.
 Json configuration_json(const Configuration& configuration);
