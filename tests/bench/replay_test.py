@@ -40,10 +40,22 @@ class Replays(ClusterTest):
                     self.cluster.run("replay", self.trace, "--desks", 1, expect=None), f"{self.trace}{place}"
                 )
 
-    def test_a_trace_that_may_be_cut_within_its_last_number_gets_a_warning(self):
-        self.trace.write_text(HEADER + LINE + "2030-01-01,confirm,V,C,1")
-        done = self.cluster.run("replay", self.trace, "--desks", 1, "--timeout", 0.1, expect=3)
-        self.assertIn("does not end with a newline", done.stderr)
+    def test_it_books_nothing_into_a_class_of_another_size_than_it_was_told(self):
+        self.cluster.start()
+        self.cluster.open("V", "C", 1200)  # more than one page of suites
+        self.trace.write_text(HEADER + "2030-01-01,reserve,V,C,1")  # an editor need not end the last line
+        replay = "replay", self.trace, "--desks", 1, "--capacity"
+        refused = self.cluster.ask(*replay, "C=3", expect=3)
+        self.assertEqual(refused["commands"], 0)
+        self.assertIn("exists with 1200 suites, but --capacity says 3", refused["gaps"][0]["what"])
+        done = self.cluster.run(*replay, "default=1200")
+        self.assertEqual(("accepted 1" in done.stdout, done.stderr), (True, ""))
+
+    def test_a_class_that_cannot_be_opened_is_no_result(self):
+        self.cluster.set(max_suites=5)
+        self.cluster.start()
+        self.trace.write_text(HEADER + LINE)
+        self.assertIn("capacity_reached", self.cluster.run("replay", self.trace, "--desks", 1, expect=3).stderr)
 
     def test_without_a_group_it_ends_after_one_timeout(self):
         """If it waited a second for each request, the rig would give up first."""

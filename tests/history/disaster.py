@@ -29,7 +29,8 @@ def strike(service, random):
         process.end()
     for number in set(ids) - set(survivors):
         shutil.rmtree(cluster.replica_dir(number))
-    cluster.restore(list(map(cluster.export, survivors)), flags=["--trust-state"])  # one vote cannot prove a checkpoint
+    # One vote cannot prove a checkpoint, and the plan cannot know that these survivors have every slot.
+    cluster.restore(list(map(cluster.export, survivors)), flags=["--trust-state"], accepts_losses=True)
     for process in service.processes:
         process.start()
     return sorted(survivors)

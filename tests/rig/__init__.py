@@ -1,7 +1,7 @@
 """The rig of all tests on real processes. docs/testing.md says how to use it."""
 
 from .case import ClusterTest, SharedClusterTest, for_each_engine, full_tier, needs
-from .cluster import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster
+from .cluster import ALLOW_ANY_EXPORT, DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster, options_that_accept
 from .gateway import NO_PROXY, Gateway, get
 from .load import Load
 from .ports import free_port

@@ -21,6 +21,13 @@ SHORT_TIMERS = {"view_change_timeout_ms": 500, "election_timeout_ms": 400, "hear
 LONG_TIMERS = {"view_change_timeout_ms": 20_000}
 DEFAULT_TIMERS = {}
 FREQUENT_CHECKPOINTS = {"checkpoint_interval": 16, "log_window": 64}
+ALLOW_ANY_EXPORT = ("--allow-stale", "--allow-incomplete")
+
+
+def options_that_accept(refusal):
+    """Returns the words of the options that a command's refusal names for its losses."""
+    options = dict.fromkeys(re.findall(r"To accept that, give (--[a-z-]+(?: \d+)?)", refusal))
+    return [word for option in options for word in option.split()]
 
 
 def kill_process(pid):
@@ -91,6 +98,11 @@ class Cluster:
 
     def ask(self, *words, **how):
         return json.loads(self.run(*words, "--json", **how).stdout)
+
+    def run_accepting(self, *words, **how):
+        """Like run(), but a command that refuses a loss is run again, with the options that accept it."""
+        done = self.run(*words, expect=None, **how)
+        return done if done.returncode == 0 else self.run(*words, *options_that_accept(done.stderr), **how)
 
     def end_children(self, keep=0):
         """Kills all but the first `keep` of the processes that spawn() started."""
@@ -168,30 +180,23 @@ class Cluster:
         return self.ask("group", "change", *words, **how)
 
     def export(self, number):
-        """Returns a new file with the export of that replica."""
+        """Returns a new file with the export of that replica, however much the store lacks."""
         file = self.tmp / f"export-{len(list(self.tmp.glob('export-*')))}"
-        self.run("store", "export", "--id", number, file)
+        self.run("store", "export", "--id", number, file, *ALLOW_ANY_EXPORT)
         return file
 
-    def restore(self, exports, *words, old=None, flags=()):
+    def restore(self, exports, *words, old=None, flags=(), accepts_losses=False):
         """Stops the group, and makes a new one in `dir` from a list of exports. Returns where the old directory is now.
 
         `words` are options of `group restore plan`. `old` is the exports' cluster directory, if that is an earlier one.
-        `flags` go to each step.
+        `flags` go to each step. With `accepts_losses`, a step that is refused gets the options that it names.
         """
         self.stop()
         aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
+        files = (*exports, aside.with_suffix(".manifest"))
         for step, *more in (("plan", "--into", self.dir, *words), ("sign",), ("apply", "--into", self.dir)):
-            self.run(
-                "group",
-                "restore",
-                step,
-                *exports,
-                aside.with_suffix(".manifest"),
-                *more,
-                *flags,
-                dir=old or aside,
-            )
+            run = self.run_accepting if accepts_losses else self.run
+            run("group", "restore", step, *files, *more, *flags, dir=old or aside)
         return aside
 
     def replicas(self):

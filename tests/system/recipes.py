@@ -264,7 +264,8 @@ def restore(site):
         return old[machine].do("group", "restore", name, machine.dir / "backup.bwc", machine.dir / "manifest", *words)
 
     requests = [word for number, host in site.hosts.items() for word in site.first_start(host, number)]
-    step(site.operator, "plan", *requests)
+    last = old[site.operator].ask("store", "verify", site.operator.dir / "backup.bwc")["last_slot"]
+    step(site.operator, "plan", *requests, "--until", last)
     step(site.operator, "sign")
     for name in ("backup.bwc", "manifest"):
         second.take(site.operator, name)

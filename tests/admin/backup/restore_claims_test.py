@@ -1,12 +1,13 @@
 """A restore keeps what any sound copy knows, and its plan claims no more than follows from the exports."""
 
 import itertools
+import json
 import re
 import shutil
 
 from admin.reconfig.operators import copy_without_replicas
 from gateway.api.case import ApiTest
-from rig import for_each_engine, wait_until
+from rig import ALLOW_ANY_EXPORT, for_each_engine, wait_until
 from rig.groups import followers, leader
 
 OFTEN = {"checkpoint_interval": 4, "log_window": 16}
@@ -47,9 +48,11 @@ class ClaimsTest(ApiTest):
         return "group", "restore", "plan", *exports, self.new_path(), "--into", self.new_path()
 
     def plan(self, exports, *words, dir=None):
-        plan = self.cluster.ask(*self.plan_words(exports), *words, dir=dir or self.far())
+        done = self.cluster.run_accepting(*self.plan_words(exports), *words, "--json", dir=dir or self.far())
+        plan = json.loads(done.stdout)
         plan["text"] = " ".join(plan["uncertainties"])
         self.assertEqual(plan["nothing_lost"], "no answered call is lost" in plan["text"])
+        self.assertEqual(plan["nothing_lost"], "gaps" not in plan and "Nothing proves" not in plan["text"])
         return plan
 
     def expect_doubt(self, reason, exports, *words, **how):
@@ -61,7 +64,7 @@ class ClaimsTest(ApiTest):
     def export(self, *words, **how):
         """Returns the file and the warnings."""
         file = self.new_path()
-        return file, self.cluster.run("store", "export", file, *words, **how).stderr
+        return file, self.cluster.run("store", "export", file, *words, *ALLOW_ANY_EXPORT, **how).stderr
 
     def exports(self, *replicas):
         return [self.export("--id", number)[0] for number in replicas]
@@ -137,13 +140,15 @@ class OneEngine(ClaimsTest):
     def test_a_readers_copy_is_kept_and_restores_what_the_backup_lacks(self):
         self.cluster.launch(settings=OFTEN)
         nightly = self.exports(0)
-        slot = [self.cluster.reserve(number)["sequence"] for number in range(5)][-1]
-        self.cluster.wait_for_agreement()
+        for number in range(5):
+            self.cluster.reserve(number)
         self.cluster.run("changes")
+        self.cluster.wait_for_agreement()
+        slot = self.cluster.replicas()[0]["executed"]
         self.assertEqual(self.plan([self.export()[0]])["sequence"], slot)
         self.expect_doubt("followers/changes-1/store", nightly, dir=self.cluster.dir)
 
-        old = self.cluster.restore(nightly)
+        old = self.cluster.restore(nightly, accepts_losses=True)
         shutil.move(old / "followers", self.cluster.dir)
         self.cluster.start()
         aside = self.cluster.dir / "followers/changes-1/store.former"
@@ -164,7 +169,7 @@ class OneEngine(ClaimsTest):
         granted, old = self.grant(), None
         with_lease = self.exports(0)
         for exports in (before_any, before_any, with_lease):
-            aside = self.cluster.restore(exports, old=old)
+            aside = self.cluster.restore(exports, old=old, accepts_losses=True)
             old = old or aside
             self.cluster.start()
             for guard in (("--fence", "j:1"), ("--epoch", 0), ("--epoch", 1), ("--epoch", granted[2])):
@@ -202,8 +207,8 @@ class LongClaims(ClaimsTest):
             self.cluster.reserve(number)
         file, warnings = self.export("--id", 2, "--timeout", 1)
         self.assertIn("was behind", warnings)
-        verified = self.cluster.run("store", "verify", file)
-        self.assertEqual(verified.stderr, warnings)
+        verified = self.cluster.run("store", "verify", file, expect=3)
+        self.assertIn("was behind", verified.stderr)
         self.assertRegex(verified.stdout, "its last slot is from .* UTC, .* ago")
 
         shutil.rmtree(self.cluster.dir / "clients")  # as on a replica's own host
@@ -216,9 +221,9 @@ class LongClaims(ClaimsTest):
                 self.cluster.reserve(number)
             self.start_gateway()  # the members no longer serve the first state
             self.call(200, "GET", "/v1/voyages/V")
-            wait_until(lambda: self.export()[1] == "", "the running gateway has all slots")
+            wait_until(lambda: "stale" not in self.export()[1], "the running gateway has all slots")
             self.gateway.kill()
-            self.cluster.restore([self.export()[0]], flags=["--trust-state"])
+            self.cluster.restore([self.export()[0]], flags=["--trust-state"], accepts_losses=True)
             self.cluster.start()
         self.assertEqual(self.cluster.reserve(13)["result"]["suite"], "C-13")
 

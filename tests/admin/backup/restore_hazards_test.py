@@ -21,7 +21,7 @@ class HazardTest(ClaimsTest):
     def planned(self, exports):
         """Returns the words of `sign` and of `apply`."""
         manifest, into = self.new_path(), ("--into", self.new_path())
-        self.cluster.run("group", "restore", "plan", *exports, manifest, *into)
+        self.cluster.run_accepting("group", "restore", "plan", *exports, manifest, *into)
         return ("group", "restore", "sign", *exports, manifest), (
             "group",
             "restore",
@@ -104,7 +104,7 @@ class LateSteps(HazardTest):
         self.cluster.stop()
         exports, later = self.exports(0, 1), {"LD_PRELOAD": str(BAD_HOST), "BW_CLOCK_AHEAD_S": "7200"}
         sign, apply = self.planned(exports)
-        self.assertIn("more than an hour old", self.cluster.run(*self.plan_words(exports), env=later).stdout)
+        self.assertIn("more than an hour old", self.cluster.run(*self.plan_words(exports), env=later, expect=2).stderr)
         self.assertIn("Leases and epochs go on", self.cluster.run(*sign, env=later).stdout)
         self.cluster.run(*apply, env=later)
 
@@ -186,7 +186,7 @@ class Followers(HazardTest):
         sound = shutil.copytree(damaged, self.cluster.dir / "followers/changes-2/store")
         damage(damaged / "data.mdb", [16])
         file = self.new_path()
-        done = self.cluster.run("store", "export", file)
+        done = self.cluster.run("store", "export", file, expect=3)
         self.assertIn(str(sound), done.stdout)
         self.assertIn(f"--from {damaged}", done.stderr)
         self.expect_doubt(f"--from {damaged}", [file], dir=self.cluster.dir)

@@ -41,7 +41,7 @@ class RestoreTest(ApiTest):
         self.cluster.run("client", "rotate", "desk-2")
         self.cluster.run("client", "revoke", "desk-3")
         self.cluster.run("client", "add", "late", "--role", "desk")
-        old = self.cluster.restore([snapshot])
+        old = self.cluster.restore([snapshot], accepts_losses=True)
         self.cluster.start()
         first = self.cluster.ask("group", "show")["configurations"][0]["from"]
         self.expect_safe_from(first)
@@ -89,7 +89,7 @@ class Restore(RestoreTest):
         exports = [self.cluster.export(1), self.cluster.export(2)]
         plan = ("plan", "--into", self.cluster.tmp / "new")
         self.assertNotIn("remove", self.step(*plan, snapshot=exports[0], manifest=exports[1], expect=2))
-        self.assertIn("loses later slots that are still in", self.step(*plan, snapshot=exports[0]))
+        self.assertIn("loses later slots that are still in", self.step(*plan, snapshot=exports[0], expect=2))
         self.assertIn(
             "exports of 1 member, and needs 2",
             self.step(
@@ -99,6 +99,7 @@ class Restore(RestoreTest):
                 snapshot=exports[1],
                 manifest="other",
                 dir=copy_without_replicas(self.cluster, "far"),
+                expect=2,
             ),
         )
         self.cluster.restore(exports)
@@ -123,15 +124,15 @@ class LongRestore(RestoreTest):
         self.cluster.reserve(1)
         snapshot = self.export()
         self.cluster.change("--add", "127.0.0.1")
-        self.cluster.restore([snapshot], "--remove", 1, "--set", "pipeline=3")
+        self.cluster.restore([snapshot], "--remove", 1, "--set", "pipeline=3", accepts_losses=True)
         self.cluster.run("store", "export", "--id", 3, self.cluster.tmp / "first state")
-        self.cluster.restore([self.cluster.tmp / "first state"])
+        self.cluster.restore([self.cluster.tmp / "first state"], accepts_losses=True)
         self.cluster.start()
         self.cluster.kill(1)
         shutil.rmtree(self.cluster.dir / "replica-1/store")
         self.cluster.change("--replace", 1, "--engine", "raft")
         self.assertEqual(self.suite_of(2), "C-2")
-        self.cluster.restore([self.export("later", replica=1)])
+        self.cluster.restore([self.export("later", replica=1)], accepts_losses=True)
         self.cluster.start()
         self.assertEqual(self.suite_of(3), "C-3")
         self.assertEqual(self.cluster.ask("status")["engine"], "raft")
@@ -139,8 +140,8 @@ class LongRestore(RestoreTest):
 
     def test_several_operators_sign_and_each_wrong_step_is_refused(self):
         self.cluster.launch(settings=OFTEN)
-        self.export()
         self.export("other")
+        until = "--until", self.cluster.ask("store", "verify", self.export())["last_slot"]
         for name in ("bob", "thief"):
             self.cluster.run("client", "add", name, "--role", "operator")
         self.cluster.change("--set", "operators_needed=2")
@@ -151,7 +152,7 @@ class LongRestore(RestoreTest):
         self.assertIn("is not empty", self.step("plan", "--into", self.cluster.dir, expect=2))
         self.assertIn("give --request", self.step("plan", expect=2))
         self.assertFalse(new.exists() or (self.cluster.tmp / "manifest").exists())
-        self.assertIn("2 operators must sign", self.step("plan", "--into", new))
+        self.assertIn("2 operators must sign", self.step("plan", "--into", new, *until))
         self.assertIn("still answer", self.step("sign", expect=1))
 
         before = copy_without_replicas(
@@ -166,7 +167,7 @@ class LongRestore(RestoreTest):
         self.assertIn("1 of the operators", self.step("apply", "--into", new, expect=1))
 
         (self.cluster.tmp / "manifest").unlink()
-        self.step("plan", "--into", self.cluster.tmp / "newer")
+        self.step("plan", "--into", self.cluster.tmp / "newer", *until)
         self.assertIn("give the same exports", self.step("sign", snapshot="other", expect=2))
         self.assertIn("is not a manifest", self.step("sign", manifest="other", expect=2))
         self.assertIn("only an operator", self.step("sign", "--as", "desk-1", expect=2))
@@ -208,10 +209,10 @@ class LongRestore(RestoreTest):
             )
 
         wait_until(has_followed, "the learner has later slots")
-        self.assertFalse(
-            self.cluster.ask("store", "export", "--id", 60, "--timeout", 2, self.cluster.tmp / "own")["certified"]
-        )
+        own = self.cluster.ask("store", "export", "--id", 60, "--timeout", 2, self.cluster.tmp / "own", expect=3)
+        self.assertEqual((own["certified"], own["gaps"][0]["kind"]), (False, "uncertified"))
         self.assertIn("--trust-state", self.step("plan", "--into", self.cluster.tmp / "new", snapshot="own", expect=1))
+        trusting = "--trust-state", "--until", own["last_slot"]
         self.assertIn(
-            "Nothing proves", self.step("plan", "--into", self.cluster.tmp / "new", "--trust-state", snapshot="own")
+            "Nothing proves", self.step("plan", "--into", self.cluster.tmp / "new", *trusting, snapshot="own")
         )

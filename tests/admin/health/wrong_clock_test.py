@@ -60,7 +60,7 @@ class WrongClock(ApiTest):
     def plan(self, exports, *more, **how):
         name = f"plan-{len(list(self.cluster.tmp.glob('plan-*')))}"
         words = *exports, self.cluster.tmp / name, "--into", self.cluster.tmp / f"new-{name}"
-        return self.cluster.run("group", "restore", "plan", *words, *more, **how).stdout
+        return self.cluster.run_accepting("group", "restore", "plan", *words, *more, **how).stdout
 
     def hold(self, name):
         self.cluster.run("book", "hold", "--voyage", "V", "--class", "C", "--booking", name, "--ttl", 600)
@@ -120,7 +120,7 @@ class WrongClock(ApiTest):
         self.assertRegex(plan, "time goes back.*\nWARNING: .* execute twice.\nWARNING: agreed time will be ahead")
         sign = "group", "restore", "sign", *exports, self.cluster.tmp / "plan-1", "--trust-state"
         self.assertIn("--risk-double-execution", self.cluster.run(*sign, expect=1).stderr)
-        self.cluster.restore(exports, flags=["--trust-state", "--risk-double-execution"])
+        self.cluster.restore(exports, flags=["--trust-state", "--risk-double-execution"], accepts_losses=True)
         self.cluster.start()
         self.start_gateway()
         self.expect_unready("ahead of")

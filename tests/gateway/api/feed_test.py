@@ -51,17 +51,17 @@ class Feed(ApiTest):
         self.cluster.run("status", "--wait")
         for number in (0, 1, 2):
             self.cluster.kill(number)
-        events = self.changes()
+        events = self.changes("--allow-stale")
         self.assertEqual([event["booking"] for event in events], [None, "1", "2"])
         for file in ("store/data.mdb", "events.sqlite"):
             (self.cluster.dir / "followers/changes-1" / file).write_bytes(b"junk" * 9999)
-            self.assertEqual(self.changes("--after", events[0]["slot"]), events[1:])
+            self.assertEqual(self.changes("--allow-stale", "--after", events[0]["slot"]), events[1:])
         journal = self.cluster.dir / "followers/changes-1/events.sqlite"
         self.assertIn(b'"booking":"2"', journal.read_bytes())
         journal.write_bytes(journal.read_bytes().replace(b'"booking":"2"', b'"booking":"3"'))
-        self.assertEqual(self.changes(), events)
+        self.assertEqual(self.changes("--allow-stale"), events)
         self.cluster.kill(3)
-        self.cluster.run("changes", "--timeout", 0.3, expect=3)
+        self.cluster.run("changes", "--allow-stale", "--timeout", 0.3, expect=3)
 
     def test_a_member_that_forges_slots_is_not_believed(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=bad-transfer"))
@@ -130,7 +130,7 @@ class Feed(ApiTest):
             reader = self.cluster.begin("changes", "--json", "--follow", "--after", void)
             reader.stdout.readline()
             self.gateway.kill()
-            aside = self.cluster.restore([self.cluster.tmp / "snapshot"], old=old)
+            aside = self.cluster.restore([self.cluster.tmp / "snapshot"], old=old, accepts_losses=True)
             old = old or aside
             self.assertIn("before a restore", self.cluster.run("changes", "--follow", "--after", void, expect=1).stderr)
             self.assertIn("before a restore", self.cluster.run(*model, expect=2).stderr)

@@ -36,7 +36,8 @@ class GeneratedClients(SharedApiTest):
     @classmethod
     def prepare(cls):
         cls.launch()
-        cls.cluster.restore([cls.cluster.export(number) for number in range(4)])  # slots now need more than 32 bits
+        # After a restore, slots need more than 32 bits.
+        cls.cluster.restore([cls.cluster.export(number) for number in range(4)], accepts_losses=True)
         cls.cluster.start()
         cls.gateway = Gateway(cls.cluster, "--operator", "operator", "--timeout", 60)
 

@@ -7,12 +7,13 @@ import shutil
 from history.operators.group import OPERATORS, Export, eventually, expect_success
 from history.operators.ledger import FalseClaim, expect
 from history.operators.steps import EITHER, MEMBER, go_live, step
+from rig import ALLOW_ANY_EXPORT, options_that_accept
 
 
-def export(group, store, dir="cluster"):
+def export(group, store, dir="cluster", allowed=ALLOW_ANY_EXPORT):
     """Returns the new file's name, and the finished command."""
     file = group.new_name("export")
-    return file, group.attempt(f"store export {file} {store}".strip(), dir=dir)
+    return file, group.attempt(" ".join(["store export", file, *store.split(), *allowed]), dir=dir)
 
 
 def catch_up(world):
@@ -36,11 +37,13 @@ def back_up(world, member, imports):
     knows = ledger.last_slot() if number in catch_up(world) else 0
 
     def export_tells_its_age():
-        file, done = export(group, f"--id {number}")
+        file, done = export(group, f"--id {number}", allowed=())
         group.transcript.pop()
-        said = expect_success("store export", done)
+        said = done.json if done.returncode == 3 else expect_success("store export", done)
         lacks = ledger.calls_after(said["last_slot"] + said["undecided_slots"])
-        expect(not lacks or done.stderr, "a stale export warns", f"it lacks {len(lacks)} answered calls: {said}")
+        expect(
+            not lacks or done.returncode == 3, "a stale export fails", f"it lacks {len(lacks)} answered calls: {said}"
+        )
         return file
 
     try:
@@ -48,7 +51,7 @@ def back_up(world, member, imports):
     finally:
         group.note(f"breakwater store export --id {number} backup-{len(group.backups)}")
     file = (group.home / file).rename(group.home / f"backup-{len(group.backups)}").name
-    said = group.run(f"store verify {file}")
+    said = group.run(f"store verify {file} --allow-stale")
     group.backups.append(Export(file, knows))
     if imports and said["sequence"]:
         learner = group.new_machine("learner")
@@ -174,6 +177,9 @@ def make_plan(group, exports, version, until, option):
         if done.returncode != 0 and "--trust-state" in done.stderr:
             files += " --trust-state"
             done = planned = group.attempt(f"group restore plan {files} {options}", dir=old)
+        if accepting := " ".join(options_that_accept(done.stderr)):
+            options = re.sub(r" --until \d+", "", options) if "--until" in accepting else options
+            done = planned = group.attempt(f"group restore plan {files} {options} {accepting}", dir=old)
         for operator in OPERATORS[: planned.json.get("operators_needed", 0)]:
             if done.returncode == 0:
                 done = group.attempt(f"group restore sign {files} --as {operator}", dir=old)

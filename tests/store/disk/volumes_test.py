@@ -184,5 +184,5 @@ class UnreadableSector(OnVolume):
                 self.volume.make_unreadable(self.store / name, offset)
             refusal = self.cluster.run("replica", "--id", 1, expect=2).stderr
             self.assertRegex(refusal, f"is damaged: .*{damage}.*must not vote")
-            export = self.cluster.ask("store", "export", "--id", 1, self.cluster.tmp / f"{name}.bwc")
+            export = self.cluster.ask("store", "export", "--id", 1, self.cluster.tmp / f"{name}.bwc", expect=3)
             self.assertTrue(export["incomplete"] and export["last_slot"] > 0)
