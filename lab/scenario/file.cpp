@@ -65,7 +65,7 @@ const std::vector<std::string> kGoals = {"outlive-crash", "no-answer",  "new-pri
 Lesson read_lesson(TableReader table, const Scenario& scenario) {
   const auto paragraph = [&](const char* key) { return as_paragraph(table.require(key, "\"...\"").text()); };
   Lesson lesson{.question = paragraph("question"), .why = paragraph("why")};
-  for (const FileValue& goal : table.require("goals", R"(["fork", "told-twice"])").items())
+  for (const FileValue& goal : table.require("goals", R"(["fork", "told-twice"])").items(true))
     lesson.goals.push_back(kGoals[goal.choice(kGoals, "goal")]);
   if (const auto moment = table.find("moment")) lesson.moment = moment->text();
   for (const FileValue& hint : table.require("hints", "[\"...\"]").items())
@@ -141,7 +141,8 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
     begin = end + 1;
   }
   try {
-    const toml::table root = toml::parse(text);
+    toml::table root = toml::parse(text);
+    migrate(root, options);
     Scenario scenario = read_scenario(TableReader(root, "the top level"), target, options);
     scenario.explanation = leading_comment(text);
     return scenario;

@@ -86,13 +86,6 @@ std::vector<std::string> split_words(const FileValue& value) {
   return words;
 }
 
-std::string quoted_word(const std::string& word) {
-  if (word.find_first_of(" '\"") == std::string::npos) return word;
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? R"('"'"')" : std::string(1, c);
-  return quoted + "'";
-}
-
 std::string command_words(booking::Command command) {
   std::string text(booking::kind_of(command));
   const auto add = [&]<class T>(const std::string& flag, bool is_required, const T& member) {
@@ -188,6 +181,13 @@ class CommandReader {
 };
 
 }  // namespace
+
+std::string quoted_word(const std::string& word) {
+  if (word.find_first_of(" '\"") == std::string::npos) return word;
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? R"('"'"')" : std::string(1, c);
+  return quoted + "'";
+}
 
 ClientId read_client(const FileValue& value) {
   using sim::kDesks;

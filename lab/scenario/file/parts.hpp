@@ -8,6 +8,9 @@
 
 namespace breakwater::scenario {
 
+// Rewrites the keys and words of earlier releases, before the readers run.
+void migrate(toml::table& top, const ParseOptions& given);
+
 void read_simulator_table(TableReader table, Scenario& scenario, Target target);
 void read_settings(const FileValue& table, Scenario& scenario, Target target);
 Network read_network(TableReader table, const Scenario& scenario, const ParseOptions& options);
@@ -32,6 +35,8 @@ std::string book_keys(const Book& book);
 std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& scenario);
 
 std::string book_in_words(const Book& book);
+// Quotes a word of a `book` step's command, if it needs that.
+std::string quoted_word(const std::string& word);
 
 ClientId read_client(const FileValue& value);
 adversary::Range read_range(const FileValue& value);

@@ -240,7 +240,6 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
     else member = static_cast<T::value_type>(value->number(low, high));
   };
   for_each_option(options, flag, number);
-  find("measures_distance");  // version 2.1.0 wrote it; every node measures now
   for (const ServiceSetting& setting : kServiceKeys) {
     const Setting& limits = *std::ranges::find(all_settings(), setting.name, &Setting::name);
     // A group that may be reconfigured needs valid settings. Others may have tiny limits that a few calls reach.

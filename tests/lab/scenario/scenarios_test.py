@@ -36,7 +36,7 @@ BAD_FILES = [
     ("[expect]\nconvict = [0]", 2, "did you mean 'convicted'?"),
     ("\n" + RULE + "to = 1", 2, "needs 'action'"),
     (RULE + "actoin = 'drop'", 2, "did you mean 'action'?"),
-    ("engine = 'raft'\n" + RULE + "action = 'drop'\nterm = 2", 4, "write 'view' for Raft's term"),
+    ("engine = 'raft'\n[expect]\nterm = 2", 3, "write 'view' for Raft's term"),
     (RULE + "action = 'dorp'", 2, "did you mean 'drop'?"),
     (RULE + "action = 'drop'\nms = 5", 3, "a rule with action \"drop\" has no key 'ms'"),
     (RULE + "action = 'drop'\n\"a\\nb\" = 5", 3, "no key 'a?b'"),
