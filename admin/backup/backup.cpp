@@ -51,7 +51,7 @@ ExportFile read_unverified(const std::string& path) {
 // The first configuration's settings are not signed, so two copies of cluster.toml may disagree on them.
 void expect_same_settings(const std::string& path, const ExportFile& file, const ClusterConfig& config) {
   const bool needs_first_settings = file.reconfigurations.empty() || file.sequence < file.reconfigurations.front().slot;
-  if (!needs_first_settings) return;
+  if (!file.has_origin() || !needs_first_settings) return;
 
   SharedSettings theirs = file.origin.settings, ours = store_identity(config, file.replica).settings;
   for (const auto& [name, value] : ours) theirs.try_emplace(name, "nothing");
@@ -87,8 +87,9 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
 
   const std::set<ReplicaId> convicted =
       audit::convicted_members(exports.files, {exports.chain, cluster.config.clients});
-  const bool has_other_claims =
-      std::ranges::any_of(exports.files, [&](const auto& named) { return !convicted.contains(named.second.replica); });
+  const bool has_other_claims = std::ranges::any_of(exports.files, [&](const auto& named) {
+    return named.second.has_origin() && !convicted.contains(named.second.replica);
+  });
   for (auto& [path, file] : exports.files) {
     if (has_other_claims && convicted.contains(file.replica)) {
       file.origin.last_root.reset();

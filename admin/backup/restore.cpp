@@ -39,7 +39,7 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
                             AgreedTime planned_at, std::optional<AgreedTime> clock) {
   auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
   for (auto& [path, file] : exports) {
-    if (file.origin.was_live) continue;
+    if (!file.has_origin() || file.origin.was_live) continue;
     file.origin.was_live = has_written_since(old, file.replica, file.origin.transactions);
   }
 

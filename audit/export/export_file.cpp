@@ -260,12 +260,13 @@ void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& f
 
 Writer encode_unsigned(const ExportFile& file) {
   Writer out;
-  out.raw(as_bytes(kMagic)).u32(kExportFormat).fixed(file.cluster).text(file.engine);
+  out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
   out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
   if (file.certificate) encode(out, *file.certificate);
   out.blob(file.slot).u64(file.leaves.size());
   for (const auto& [key, value] : file.leaves) out.blob(key).blob(value);
-  encode(out, std::span<const Reconfiguration>(file.reconfigurations));
+  if (file.format >= 2) encode(out, std::span<const Reconfiguration>(file.reconfigurations));
+  if (file.format < 3) return out;
 
   out.u32(file.replica.value).u8(file.vote ? 1 : 0);
   if (file.vote) out.fixed(*file.vote);
@@ -273,6 +274,7 @@ Writer encode_unsigned(const ExportFile& file) {
     out.u64(records->size());
     for (const Bytes& record : *records) out.blob(record);
   }
+  if (!file.has_origin()) return out;
 
   encode_origin(out, file.origin);
   out.u64(file.earlier.size() + file.after_gap.size());
@@ -297,8 +299,10 @@ std::optional<StoredSlot> verified_undecided(ByteView record, const Period& peri
 
 Bytes encode(const ExportFile& file) {
   Writer out = encode_unsigned(file);
-  out.u8(file.signature.has_value());
-  if (file.signature) out.fixed(*file.signature);
+  if (file.has_origin()) {
+    out.u8(file.signature.has_value());
+    if (file.signature) out.fixed(*file.signature);
+  }
   out.fixed(sum_of(out.bytes()));
   return out.take();
 }
@@ -317,18 +321,17 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   Reader in(bytes);
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
-  if (!in.failed() && format != kExportFormat) {
+  if (!in.failed() && (format < 1 || format > kExportFormat)) {
     return std::unexpected(
-        fmt::format("it has export format {}, and this program reads only format {}; {}", format, kExportFormat,
-                    format < kExportFormat
-                        ? "export the store again with Breakwater 2.1.0, or restore a lost group with 2.1.0 first"
-                        : "use the newer program"));
+        fmt::format("it has export format {}, and this program reads formats 1 to {}; use the program that wrote it",
+                    format, kExportFormat));
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
     return std::unexpected("it is damaged or cut short: its checksum does not hold");
   }
   ExportFile file;
+  file.format = format;
   file.cluster = in.fixed<Digest>();
   file.engine = in.text(kMaxEngineBytes);
   file.sequence = SequenceNumber(in.u64());
@@ -340,20 +343,24 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   };
   file.slot = read_blob();
   for (auto left = in.u64(); left > 0 && !in.failed(); --left) file.leaves.push_back({read_blob(), read_blob()});
-  file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
+  if (format >= 2) file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
 
-  file.replica = ReplicaId(in.u32());
-  if (in.u8() != 0) file.vote = in.fixed<Signature>();
-  for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
-    for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
+  if (format >= 3) {
+    file.replica = ReplicaId(in.u32());
+    if (in.u8() != 0) file.vote = in.fixed<Signature>();
+    for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
+      for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
+    }
   }
 
-  file.origin = decode_origin(in);
-  for (auto left = in.u64(); left > 0 && !in.failed(); --left) {
-    const SequenceNumber n(in.u64());
-    (n <= file.sequence ? file.earlier : file.after_gap).emplace(n, read_blob());
+  if (file.has_origin()) {
+    file.origin = decode_origin(in);
+    for (auto left = in.u64(); left > 0 && !in.failed(); --left) {
+      const SequenceNumber n(in.u64());
+      (n <= file.sequence ? file.earlier : file.after_gap).emplace(n, read_blob());
+    }
+    if (in.flag()) file.signature = in.fixed<Signature>();
   }
-  if (in.flag()) file.signature = in.fixed<Signature>();
   in.fixed<Digest>();
   if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
   return file;
@@ -368,13 +375,6 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   if (file.sequence.value > INT64_MAX / 4) return "its slot number is impossibly high";
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
-  // If an export with an outdated state holds slots after the switch, a restore can execute those on another's state.
-  const Chain known = chain_with(file, trusted);
-  const bool has_slots_for_restore =
-      uncertified == Uncertified::accept && file.last_held() > known.last_outdated_slot();
-  if (has_outdated_state(file, known) && !has_slots_for_restore)
-    return protocol_version_error(known.of_slot(file.sequence).configuration.protocol_version) +
-           ", then export it again";
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
   if (file.engine != engine) return fmt::format("it is for engine {}, this cluster's is {}", file.engine, engine);
   const Bytes* before = nullptr;
@@ -391,7 +391,7 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence), needs_slot)) {
     return refusal;
   }
-  if (uncertified == Uncertified::refuse && lacks_certificate(file, known))
+  if (uncertified == Uncertified::refuse && lacks_certificate(file, chain_with(file, trusted)))
     return "it carries no certificate for its state; only 'group restore' can check it, against other exports";
   return refusal_of_slots(file, group);
 }
@@ -399,10 +399,6 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
 bool lacks_certificate(const ExportFile& file, const Chain& chain) {
   return chain.of_slot(file.sequence).configuration.descriptor().signs && !file.certificate &&
          file.sequence > chain.first_state().slot && reconfiguration_at(file.sequence, chain) == nullptr;
-}
-
-bool has_outdated_state(const ExportFile& file, const Chain& chain) {
-  return file.sequence < chain.last_outdated_slot();
 }
 
 std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, Uncertified uncertified) {
@@ -416,8 +412,7 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, U
     if (uncertified == Uncertified::refuse)
       return std::unexpected(
           StoreError{fmt::format("{} has no certificate for checkpoint {}", store.where(), checkpoint->value)});
-    const bool can_replay = trusted.last_outdated_slot().value == 0;
-    if (can_replay && has_small_whole_archive(store, trusted)) file = from_first_state(store, trusted).value_or(file);
+    if (has_small_whole_archive(store, trusted)) file = from_first_state(store, trusted).value_or(file);
   }
   if (auto read = read_content(store, trusted, *checkpoint, file); !read) return std::unexpected(read.error());
   return file;
@@ -434,7 +429,7 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
 
   std::optional<ExportFile> best;
   const auto rank = [&](const ExportFile& file) {
-    return std::tuple(!has_outdated_state(file, trusted), file.last_decided(), !lacks_certificate(file, trusted));
+    return std::pair(file.last_decided(), !lacks_certificate(file, trusted));
   };
   for (ExportFile& file : beginnings) {
     if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;

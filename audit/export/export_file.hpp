@@ -9,7 +9,7 @@
 
 namespace breakwater::audit {
 
-inline constexpr std::uint32_t kExportFormat = 4;
+inline constexpr std::uint32_t kExportFormat = 4;  // of a new export; all earlier formats can be read
 inline constexpr std::size_t kMaxExportBytes = std::size_t{1} << 32;
 
 struct ExportFile {
@@ -35,8 +35,10 @@ struct ExportFile {
   std::map<SequenceNumber, Bytes> earlier = {};    // the archive's records up to `sequence`; see add_earlier_slots()
   std::optional<Signature> signature = {};         // of `replica`, on all of the above
 
-  bool is_authentic = false;  // not stored in the file; a reader sets it if is_signed_by_member() holds
+  std::uint32_t format = kExportFormat;  // the fields that an older format lacks are empty; see encode()
+  bool is_authentic = false;             // not stored in the file; a reader sets it if is_signed_by_member() holds
 
+  bool has_origin() const { return format >= 4; }
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
   SequenceNumber last_held() const { return after_gap.empty() ? last_decided() : after_gap.rbegin()->first; }
   // The reconfiguration at slot `sequence`, or null if there is none.
@@ -51,6 +53,8 @@ enum class Uncertified { refuse, accept };
 // replica u32 | voted u8 and the signature, if so | for the decided and the undecided slots a count u64 and a blob
 // each | the origin | count u64 of the earlier slots and those after a gap, a number u64 and a blob each | signed u8
 // and the signature, if so | digest 32 of all before.
+// Format 1 ends after the leaves, format 2 (release 1.0.0) after the reconfigurations, and format 3 (release 2.0.0)
+// before the origin. Each has the final digest.
 Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
@@ -62,18 +66,14 @@ bool is_signed_by_member(const ExportFile& file, const Configuration& configurat
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
 // newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
-// a slot is out of place, it has too few valid signatures, or it begins under an outdated protocol version. Between its
-// reconfigurations, a group that signs nothing has to take the file's content on trust.
+// a slot is out of place, or it has too few valid signatures. Between its reconfigurations, a group that signs nothing
+// has to take the file's content on trust.
 std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trusted,
                                       Uncertified uncertified = Uncertified::refuse);
 
 // Whether the file's configuration signs its checkpoints, and neither the file nor `chain` certifies this one.
 // `chain` must have the file's reconfigurations: see chain_with().
 bool lacks_certificate(const ExportFile& file, const Chain& chain);
-
-// Whether the file's state is from before the group's switch to a protocol version that this program runs. This program
-// cannot execute slots on such a state.
-bool has_outdated_state(const ExportFile& file, const Chain& chain);
 
 // Makes an export from a sound store, whose replica may be running. The export begins with the group's first state if
 // the store has no checkpoint, or only an uncertified one and an archive that is whole and small. Returns an error if

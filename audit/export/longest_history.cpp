@@ -237,20 +237,9 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   SlotMap slots = *decided;
   for (const Period& period : group.periods()) slots.merge(merge_undecided(exports, group, period));
 
-  // An export with an outdated state only supplies slots.
-  const auto can_begin = [&](const Export& one) { return !has_outdated_state(one.second, *group.chain()); };
-  if (std::ranges::none_of(exports, can_begin)) {
-    return std::unexpected(
-        fmt::format("no export has a state of slot {} or later, and this program cannot execute the earlier slots; add "
-                    "such an export, or restore with Breakwater 2.1.0",
-                    group.chain()->last_outdated_slot().value));
-  }
-
   SequenceNumber available, earliest(UINT64_MAX), reached = group.latest().base();
   if (!decided->empty()) reached = std::max(reached, decided->rbegin()->first);
-  for (const Export& one : exports) {
-    if (!can_begin(one)) continue;
-    const ExportFile& file = one.second;
+  for (const auto& [name, file] : exports) {
     available = std::max(available, end_of_run(slots, file.sequence));
     earliest = std::min(earliest, file.sequence);
     reached = std::max(reached, file.sequence);
@@ -266,8 +255,8 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   // Begin from the checkpoint with the longest gapless run of slots after it. Prefer a proven one, and then the latest.
   const auto rank = [&](const Export& one) {
     const ExportFile& file = one.second;
-    return std::tuple(can_begin(one) && file.sequence <= limit, end_of_run(slots, file.sequence),
-                      is_proven(file, exports, group), file.sequence);
+    return std::tuple(file.sequence <= limit, end_of_run(slots, file.sequence), is_proven(file, exports, group),
+                      file.sequence);
   };
   const Export& base = *std::ranges::max_element(exports, {}, rank);
   if (const SequenceNumber end = end_of_run(slots, base.second.sequence); end < std::min(limit, available)) {

@@ -22,6 +22,8 @@ AgreedTime last_run_of(const LongestHistory& history, const ExportFile& file, co
 
 std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,
                                                          AgreedTime of_last_slot, AgreedTime now) {
+  if (!file.has_origin())
+    return "an older program made it, so it shows neither its settings nor whether its store voted";
   const Origin& origin = file.origin;
   if (origin.is_incomplete) return "its store was damaged, so it is incomplete";
   if (file.reconfigurations.size() + 1 < group.periods().size()) return "it is from an earlier configuration";

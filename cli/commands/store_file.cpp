@@ -124,7 +124,7 @@ std::vector<Gap> gaps_of(const ExportFile& file, const Chain& chain, const Writt
 
 Json file_json(const ExportFile& file, const Chain& chain) {
   const AgreedTime time = audit::time_of_last_slot(file, chain);
-  return {{"format", audit::kExportFormat},
+  return {{"format", file.format},
           {"cluster", to_hex(file.cluster.view())},
           {"engine", file.engine},
           {"configuration", file.reconfigurations.empty() ? 1 : file.reconfigurations.back().next.number},

@@ -66,6 +66,23 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_travels_and_is_believed) {
   BOOST_TEST(fixture.refusal(*again) == "");
 }
 
+BOOST_AUTO_TEST_CASE(each_older_format_is_a_beginning_of_the_next_and_is_believed) {
+  Fixture fixture;
+  ExportFile file = fixture.file();
+  constexpr std::size_t kHeadBytes = std::string_view("breakwater checkpoint\n").size() + 4;
+  while (file.format > 1) {
+    const Bytes newer = encode(file);
+    --file.format;
+    const Bytes older = encode(file);
+    BOOST_REQUIRE(older.size() < newer.size());
+    BOOST_TEST(std::equal(older.begin() + kHeadBytes, older.end() - Digest::kSize, newer.begin() + kHeadBytes));
+
+    const ExportFile again = decode_export(older).value();
+    BOOST_TEST(again.format == file.format);
+    BOOST_TEST(fixture.refusal(again) == "");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(earlier_slots_travel_only_while_agreed_time_is_ahead) {
   Fixture fixture;
   fixture.cluster.decide(3, AuditRig::batch(3600, {fixture.cluster.keys.request(kWriter, 2, reserve_of_class(12))}));
@@ -129,7 +146,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_format_is_named) {
   bytes[std::string_view("breakwater checkpoint\n").size()] = 9;
   const auto decoded = decode_export(bytes);
   BOOST_REQUIRE(!decoded.has_value());
-  BOOST_TEST(mentions(decoded.error(), "has export format 9, and this program reads only format 4"), decoded.error());
+  BOOST_TEST(mentions(decoded.error(), "has export format 9, and this program reads formats 1 to 4"), decoded.error());
 }
 
 BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
