@@ -162,7 +162,7 @@ class Auditor {
 
   void note_calls(const HistorySlot& at, CallModel& calls) {
     if (group_.periods().front().base().value > 0) return;  // the model cannot know the calls before a restore
-    calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service);
+    calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service, at.period.replay.execution.version);
     for (const Application::Answer& answer : *at.answers) {
       const ClientEntry* const client = at.group.client(answer.request->client);
       for (const CallViolation& violation : calls.note(answer, client == nullptr ? ClientRole::writer : client->role))
@@ -468,8 +468,7 @@ class Auditor {
     }
     Coverage coverage = coverage_of_ended(group_, store_coverages);
     report_.coverage_gaps = std::move(coverage.coverage_gaps);
-    report_.from =
-        std::max({report_.from, coverage.from, last_unconfirmed_.next(), group_.chain()->last_outdated_slot().next()});
+    report_.from = std::max({report_.from, coverage.from, last_unconfirmed_.next()});
     for (const FaultBoundExceeded& ended : report_.fault_bound_exceeded)
       report_.from = std::max(report_.from, ended.to.next());
   }

@@ -127,8 +127,6 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // An ended configuration must meet the same conditions. If it does not, the verdict covers only the slots after its
 // end, because a lost disk or a leaked old key must not spoil all later audits. Just after a reconfiguration, the
 // verdict may therefore cover no slots.
-//
-// If the group began under too old a protocol version, no slot is replayed, and the verdict begins after the upgrade.
 Report run_audit(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
                  const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {});
 

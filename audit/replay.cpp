@@ -21,7 +21,6 @@ Replay::Replay(const AuditedGroup& group)
 
 bool Replay::begin_at(SequenceNumber n, const Store& store) {
   if (n != first_.slot.next()) return false;
-  if (group_.chain() != nullptr && group_.chain()->entries().front().configuration.is_outdated()) return false;
   if (has_first_state_) return true;
 
   const std::optional<Leaves> leaves = first_leaves_in(store, first_);

@@ -16,7 +16,7 @@ class Replay {
   explicit Replay(const AuditedGroup& group);
 
   // True if `n` is the group's first slot, and the state before it is known. If the group was restored, this loads that
-  // state from the first store that has it. Always false if the group began under an outdated protocol version.
+  // state from the first store that has it.
   bool begin_at(SequenceNumber n, const Store& store);
   // True if `store` never abandoned a state, and has the same batch in every slot that this replay has executed.
   bool can_continue_with(const Store& store) const;

@@ -7,6 +7,7 @@
 #include "booking/command_kind.hpp"
 #include "booking/results.hpp"
 #include "core/mutant.hpp"
+#include "core/protocol_rules.hpp"
 #include "core/request.hpp"
 #include "core/sessions/sessions.hpp"
 #include "crypto/hash/digest.hpp"
@@ -115,7 +116,9 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
   if (mutant(Mutant::work_uncharged)) return 0;
   const bool is_operator = context.role == ClientRole::operator_role;
-  const auto of_voyages = [](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * kWorkPerVoyage; };
+  const bool charges_full_work = rules_of(context).charges_full_work;
+  const std::uint64_t per_voyage = charges_full_work ? kWorkPerVoyage : 1;
+  const auto of_voyages = [&](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * per_voyage; };
   const auto of_booking = [&](const BookingId& id) {
     const std::optional<Booking> booking = bookings_.find(id);
     return booking ? of_voyages(booking->legs.size()) : 0;
@@ -124,6 +127,7 @@ std::uint64_t BookingMachine::extra_work(const Command& command, const CommandCo
       [&]<class C>(const C& c) -> std::uint64_t {
         if constexpr (OneOf<C, Open>) {
           if (!is_operator || c.suites > kMaxSuitesPerClass) return 0;
+          if (!charges_full_work) return (c.suites + c.names.size()) * kWorkPerSuiteOpened;
           const Voyage* const voyage = inventory_.find_voyage(c.voyage);
           const bool merges = voyage != nullptr && !voyage->find_class(c.suite_class);  // a repeat changes nothing
           return work_to_open(c.suites + c.names.size(), merges ? voyage->size() : 0);
@@ -184,7 +188,9 @@ void BookingMachine::expire_holds(const CommandContext& context) {
     emit(Event::Type::hold_expired, booking);
     for (const Leg& leg : booking.legs) release(leg);
     expired_.insert(booking);
-    if (expired_.all().size() > kExpiredHoldsKept) forget(*bookings_.find(expired_.oldest_of_largest_owner()));
+    if (expired_.all().size() <= kExpiredHoldsKept) continue;
+    const bool is_by_owner = rules_of(context).shares_among_clients;
+    forget(*bookings_.find(is_by_owner ? expired_.oldest_of_largest_owner() : expired_.oldest()));
   }
 }
 
@@ -351,7 +357,8 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   if (cancel.tombstone) {
     // A cancellation succeeds even if the table stays full, because check_new_bookings() then refuses the client's new
     // bookings. So the table overflows by at most one record per booking.
-    tombstones_.make_room(context.settings.get(kIdempotencyTableBytes), context);
+    const bool has_room = tombstones_.make_room(context.settings.get(kIdempotencyTableBytes), context);
+    if (!has_room && !rules_of(context).always_cancels) return refused(Reason::too_many_tombstones);
     tombstones_.add(tombstone_of(cancel.booking), {}, context.now.plus(idempotency_window_us(context.settings)),
                     context);
   }

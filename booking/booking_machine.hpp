@@ -128,7 +128,7 @@ class BookingMachine final : public StateMachine {
                          ClientId client) const;
   Reason check_new_bookings(std::size_t count, const Guard& guard, bool are_held, const CommandContext& context) const;
   std::expected<Legs, Reason> lowest_suite_for(const Booking& booking, std::span<const std::string> voyages,
-                                               const ClassLegs& classes);
+                                               const ClassLegs& classes, const CommandContext& context);
   Booking create(const BookingId& id, Legs legs, ClientId owner);
   void save_and_occupy(const Booking& booking);
   void release(const Leg& leg);

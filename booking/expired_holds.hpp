@@ -15,7 +15,8 @@ using ByExpiry = std::set<std::pair<std::uint64_t, BookingId>>;  // each hold's 
 class ExpiredHolds {
  public:
   const ByExpiry& all() const { return all_; }
-  // Returns the oldest expired hold of the client that has the most. There must be at least one.
+  // Return the oldest expired hold of all, and that of the client that has the most. There must be at least one.
+  const BookingId& oldest() const { return all_.begin()->second; }
   const BookingId& oldest_of_largest_owner() const { return of_owner_.at(counts_.rbegin()->second).begin()->second; }
 
   void insert(const Booking& hold) {

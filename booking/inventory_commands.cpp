@@ -3,6 +3,7 @@
 
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
+#include "core/protocol_rules.hpp"
 
 namespace breakwater::booking {
 
@@ -12,6 +13,7 @@ namespace {
 
 // A client may join while it holds fewer places than remain free on the voyage, so that no client can take them all.
 bool has_room_to_wait(const Voyage& voyage, const CommandContext& context) {
+  if (!rules_of(context).shares_among_clients) return voyage.waiting() < kMaxWaitingPerVoyage;
   return voyage.waiting_of(context.client) + voyage.waiting() < 2 * kMaxWaitingPerVoyage;
 }
 

@@ -7,6 +7,7 @@
 #include "booking/inventory/suite_search.hpp"
 #include "booking/results.hpp"
 #include "core/mutant.hpp"
+#include "core/protocol_rules.hpp"
 
 namespace breakwater::booking {
 
@@ -109,7 +110,7 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
   if (asked.guard.unless_cancelled && std::ranges::any_of(asked.ids, was_cancelled))
     return refused(Reason::booking_cancelled);
 
-  SuiteSearch search(inventory_, *classes, search_work_left_);
+  SuiteSearch search(inventory_, *classes, search_work_left_, rules_of(context));
   for (std::size_t i = 0; i < size; ++i) {
     if (asked.suite_class) {
       auto legs = search.next();
@@ -141,14 +142,15 @@ Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> s
 // Builds the refusal for a failed SuiteSearch, and suggests a split stay if one fits. `own`: a moving booking's suites.
 Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> ids, const ClassLegs& classes,
                                     const Legs& own, const CommandContext& context) {
-  if (reason != Reason::sold_out || classes.size() == 1) return refused(reason);
-  auto split = SplitSearch(inventory_, classes, own, search_work_left_).find(ids);
+  if (reason != Reason::sold_out || classes.size() == 1 || !rules_of(context).suggests_splits) return refused(reason);
+  auto split = SplitSearch(inventory_, classes, own, search_work_left_, rules_of(context)).find(ids);
   if (!split) return refused(split.error());
   // If other commands have used most of the budget, a later slot can give a better answer.
   if (!split->is_fewest && context.extra_work_left < kMaxExtraWork / 2) return refused(Reason::too_much_at_once);
 
   Result result{false, Reason::no_single_suite, std::move(*split)};
-  if (encode(result).size() > kMaxSplitBytes) return refused(Reason::no_single_suite);
+  if (rules_of(context).bounds_splits && encode(result).size() > kMaxSplitBytes)
+    return refused(Reason::no_single_suite);
   return result;
 }
 
@@ -178,7 +180,7 @@ Reason BookingMachine::check_new_bookings(std::size_t count, const Guard& guard,
     if (holds + count > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
   }
   const bool has_room = tombstones_.has_room(context.settings.get(kIdempotencyTableBytes), context);
-  return has_room ? Reason::none : Reason::too_many_tombstones;
+  return has_room || !rules_of(context).always_cancels ? Reason::none : Reason::too_many_tombstones;
 }
 
 // Makes a new booking, and forgets any expired hold with that id. The caller saves the booking.
@@ -193,13 +195,13 @@ Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
 // Picks the lowest suite for a `change`; the booking's own counts as free, and is kept if class and voyages match.
 std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const Booking& booking,
                                                              std::span<const std::string> voyages,
-                                                             const ClassLegs& classes) {
+                                                             const ClassLegs& classes, const CommandContext& context) {
   const std::string_view name = inventory_.suite_name(booking.legs.front());
   const std::expected<Legs, Result> own = find_suite(voyages, name);
   const bool own_fits = own && classes_of(*own) == classes && check_free(*own, booking.id) == Reason::none &&
                         std::ranges::none_of(*own, [&](const Leg& leg) { return inventory_.suite(leg).is_closed; });
   if (own_fits && std::ranges::is_permutation(*own, booking.legs)) return *own;
-  std::expected<Legs, Reason> lowest = SuiteSearch(inventory_, classes, search_work_left_).next();
+  std::expected<Legs, Reason> lowest = SuiteSearch(inventory_, classes, search_work_left_, rules_of(context)).next();
   const bool own_is_lowest =
       lowest ? NaturalLess()(name, inventory_.suite_name(lowest->front())) : lowest.error() == Reason::sold_out;
   if (own_fits && own_is_lowest) return *own;
@@ -222,7 +224,7 @@ Result BookingMachine::on(const ChangeSuite& change, const CommandContext& conte
   } else {
     const auto classes = find_class(voyages, *change.suite_class);
     if (!classes) return classes.error();
-    legs = lowest_suite_for(*booking, voyages, *classes);
+    legs = lowest_suite_for(*booking, voyages, *classes, context);
     if (!legs) return refuse_class(legs.error(), {&id, 1}, *classes, booking->legs, context);
   }
   if (const Reason reason = check_free(*legs, id); reason != Reason::none) return refused(reason);

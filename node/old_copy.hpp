@@ -1,5 +1,4 @@
-// Refuses a store that is too old to run on. An old copy lacks votes that its replica has already sent; marker files
-// record that. An outdated store has missed its group's switch to a protocol version that this program runs.
+// Refuses an old copy of a store, which lacks votes that its replica has already sent. Marker files record that.
 #pragma once
 
 #include <expected>
@@ -7,7 +6,6 @@
 #include <optional>
 #include <string>
 
-#include "sdk/config/cluster_config.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
@@ -36,10 +34,5 @@ std::expected<void, std::string> refuse_replaced_store(const std::filesystem::pa
 
 // Call this only after the replica's keys are erased.
 void clear_lost_store_mark(const std::filesystem::path& data_dir);
-
-// Throws UserError for an outdated store. It only reads, so call it before anything is written. It ignores a missing or
-// damaged store, and one of another group. If the group began under an outdated version, it calls try_reading()
-// (store/wal/store_guard.hpp), which forks the process.
-void expect_not_outdated(const std::filesystem::path& store_directory, const ClusterConfig& cluster);
 
 }  // namespace breakwater

@@ -86,7 +86,6 @@ Inputs read_inputs(const ReplicaOptions& options) {
   if (const auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, cluster, data_dir))
     throw UserError(lack->message);
   expect_not_restored({options.cluster, cluster});
-  expect_not_outdated(data_dir / "store", cluster);
   return {options, std::move(cluster), data_dir};
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/mutant.hpp"
+#include "core/protocol_rules.hpp"
 #include "crypto/hash/digest.hpp"
 
 namespace breakwater {
@@ -48,6 +49,7 @@ CallTable::Attempt::Attempt(const CallHeader& header, std::span<const ByteView> 
 
 void CallTable::begin_slot(AgreedTime before, const CommandContext& context) {
   bool has_dropped = records_.drop_expired_page(context.now);
+  if (!rules_of(context).keys_outlast_deadlines) return;
   // Expired records must not make usage() report a full table.
   while (has_dropped && records_.demand() >= capacity_of(context))
     has_dropped = records_.drop_expired_page(context.now);
@@ -64,7 +66,7 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
     auto first = records_.find(*attempt.key, context.now);
     if (!first) first = reserve_.find(*attempt.key, context.now);
     if (first && !mutant(Mutant::call_forgotten)) return repeat(*first, attempt, context);
-    if (attempt.deadline != AgreedTime()) {
+    if (attempt.deadline != AgreedTime() && rules_of(context).keys_outlast_deadlines) {
       if (was_too_far(attempt, context.now)) return refusal(CallStatus::deadline_too_far);
       if (is_too_far(attempt.deadline, context)) return refuse_as_too_far(attempt, context);
       if (may_have_forgotten(attempt.deadline, context)) return refusal(CallStatus::too_old);
@@ -89,10 +91,11 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
   const std::uint64_t work = (std::max(result.size(), kFreeBytes) - kFreeBytes) / kBytesPerUnit;
   if (work > context.extra_work_left) return refusal(CallStatus::busy);
   Applied answer{Bytes(result.begin(), result.end()), work};
-  if (attempt.deadline == AgreedTime()) return answer;
+  if (attempt.deadline == AgreedTime() || !rules_of(context).keys_outlast_deadlines) return answer;
   // The stored refusal may be of a later attempt; an earlier attempt may have executed, and its record expired.
   if (may_have_forgotten(attempt.deadline, context) && answer.result == refusal(CallStatus::deadline_passed).result)
     return refusal(CallStatus::too_old);
+  if (!rules_of(context).always_renews_keys) return renew_if_room(std::move(answer), first, attempt, context);
   return renew(std::move(answer), first, attempt, context);
 }
 
@@ -119,6 +122,22 @@ Applied CallTable::renew(Applied answer, const ExpiringTable::Entry& first, cons
   return answer;
 }
 
+Applied CallTable::renew_if_room(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                                 const CommandContext& context) {
+  // This attempt may have a later deadline than the first. If a copy of it could outlive the record, then the record
+  // must last longer, or the attempt is refused.
+  const bool outlives_record = attempt.deadline > first.expiry;
+  if (outlives_record && is_too_far(attempt.deadline, context)) return refusal(CallStatus::deadline_too_far);
+  // Repeats must not push the end of a record ever further ahead.
+  if (attempt.deadline > context.now.plus(2 * idempotency_window_us(context.settings))) return answer;
+  const AgreedTime expiry = attempt.deadline.plus(idempotency_window_us(context.settings));
+  if (expiry <= first.expiry) return answer;
+  if (!records_.make_room(capacity_of(context), context))
+    return outlives_record ? refusal(CallStatus::table_full) : answer;
+  records_.add(*attempt.key, Bytes(first.value.begin(), first.value.end()), expiry, context);
+  return answer;
+}
+
 bool CallTable::was_too_far(const Attempt& attempt, AgreedTime now) const {
   return !far_deadlines_.is_empty() && far_deadlines_.find(key_with_deadline(attempt), now).has_value();
 }
@@ -127,7 +146,8 @@ bool CallTable::was_too_far(const Attempt& attempt, AgreedTime now) const {
 // may last for days. So they have a small table of their own, where they take no room from other calls.
 Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContext& context) {
   constexpr std::uint64_t kShareOfCapacity = 16;
-  const bool is_kept = !is_beyond_any_window(attempt.deadline, context.now);
+  const bool is_kept =
+      rules_of(context).remembers_far_deadlines && !is_beyond_any_window(attempt.deadline, context.now);
   if (is_kept && far_deadlines_.make_room(capacity_of(context) / kShareOfCapacity, context))
     far_deadlines_.add(key_with_deadline(attempt), {}, attempt.deadline, context);
   return refusal(CallStatus::deadline_too_far);
@@ -135,13 +155,14 @@ Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContex
 
 // No call has executed with a deadline before the group's first slot, but a repeat of a call may have such a deadline.
 bool CallTable::may_have_forgotten(AgreedTime deadline, const CommandContext& context) const {
-  return windows_.may_have_forgotten(std::max(deadline, windows_.first_slot()), context.now);
+  if (rules_of(context).doubts_early_deadlines) deadline = std::max(deadline, windows_.first_slot());
+  return windows_.may_have_forgotten(deadline, context.now);
 }
 
 bool CallTable::make_room(const Attempt& attempt, const StateMachine& service, const CommandContext& context) {
   const std::uint64_t capacity = capacity_of(context);
   if (records_.make_room(capacity, context)) return true;
-  if (is_late(attempt.deadline, context.now)) return false;
+  if (!rules_of(context).has_reserve || is_late(attempt.deadline, context.now)) return false;
   FollowUp least = FollowUp::finishes;
   for (const ByteView command : attempt.commands) {
     least = std::min(least, service.follow_up(command, context));
@@ -157,7 +178,9 @@ void CallTable::remember(const Attempt& attempt, const CommandContext& context, 
   record.raw(attempt.fingerprint.view().first(kFingerprintBytes));
   if (result.size() > kMaxResultBytes) record.raw(encode(CallResult{CallStatus::results_dropped}));
   else record.raw(result);
-  const AgreedTime expiry = std::max(context.now, attempt.deadline).plus(idempotency_window_us(context.settings));
+  const AgreedTime from =
+      rules_of(context).keys_outlast_deadlines ? std::max(context.now, attempt.deadline) : context.now;
+  const AgreedTime expiry = from.plus(idempotency_window_us(context.settings));
   (is_full ? reserve_ : records_).add(*attempt.key, record.bytes(), expiry, context);
 }
 

@@ -53,6 +53,9 @@ class CallTable {
   // Extends the record's life to suit this attempt's deadline. Returns `answer`, or a refusal in its place.
   Applied renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
                 const CommandContext& context);
+  // Takes the place of renew() without ProtocolRules::always_renews_keys.
+  Applied renew_if_room(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                        const CommandContext& context);
   bool was_too_far(const Attempt& attempt, AgreedTime now) const;
   Applied refuse_as_too_far(const Attempt& attempt, const CommandContext& context);
   bool may_have_forgotten(AgreedTime deadline, const CommandContext& context) const;

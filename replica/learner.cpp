@@ -34,8 +34,7 @@ Learner::Learner(Parts parts, const Recovered& recovered)
     const Member* const member = parts_.chain.latest().configuration.member(id);
     sources_[id].has_left = member == nullptr || member->is_vacant();
   }
-  if (chain_entry_.configuration.is_outdated()) last_ = SequenceNumber(0);  // it can only fetch a later state
-  else if (const Reconfiguration* const end = parts_.chain.end_of(chain_entry_)) last_ = end->slot;
+  if (const Reconfiguration* const end = parts_.chain.end_of(chain_entry_)) last_ = end->slot;
   else if (parts_.joins_latest) last_ = chain_entry_.base;
 }
 
@@ -257,7 +256,6 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 // Whether only a fetched state can help. A state that matched its configuration's end would have ended this learner.
 bool Learner::has_diverged() const {
   if (executed_ < parts_.chain.first_state().slot) return true;  // no slots lead to the state of a restored group
-  if (executed_ < parts_.chain.last_outdated_slot()) return true;
   const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
   return has_run_ && end != nullptr && executed_ >= end->slot;
 }

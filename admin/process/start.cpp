@@ -15,7 +15,6 @@
 #include "core/text/printable.hpp"
 #include "net/transport/resolver.hpp"
 #include "node/monitoring/health.hpp"
-#include "node/old_copy.hpp"
 #include "node/os/ports.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
@@ -108,7 +107,6 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
   std::set<ReplicaId> to_start;
   for (const ReplicaId id : local_) {
     if (!is_running(cluster, id)) {
-      expect_not_outdated(cluster.replica_dir(id) / "store", cluster.config);
       to_start.insert(id);
     } else if (byzantine.contains(id)) {
       throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",

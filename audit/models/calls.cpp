@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/protocol_rules.hpp"
+
 namespace breakwater::audit {
 
 namespace {
@@ -14,7 +16,10 @@ Digest digest_of_parts(const auto& parts) {
 
 }  // namespace
 
-void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings) {
+void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
+                        std::uint32_t version) {
+  keeps_deadlines_ = ProtocolRules{version}.keys_outlast_deadlines;
+  always_renews_ = ProtocolRules{version}.always_renews_keys;
   refused_deadlines_.erase(refused_deadlines_.begin(), refused_deadlines_.lower_bound({now.value, {}}));
   sequence_ = sequence;
   now_ = now;
@@ -66,18 +71,19 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
 std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,
                                                    const CallResult& result) {
   using enum CallStatus;
-  const std::uint64_t deadline_us = deadline.value;
+  const std::uint64_t deadline_us = keeps_deadlines_ ? deadline.value : 0;
   const auto known = calls_.find(id);
   const std::uint64_t promised_us = known == calls_.end() ? 0 : known->second.promised_us;
   const bool is_promised = known != calls_.end() && now_.value <= promised_us;
   const bool is_far = deadline_us > now_.value + window_us_;
-  if (result.status == deadline_too_far) {
+  if (always_renews_ && result.status == deadline_too_far) {
     if (deadline_us > now_.value + kLongestIdempotencyWindow * 1'000'000) return std::nullopt;
     if (is_far) refused_deadlines_.emplace(deadline_us, id);
     if (!is_promised && refused_deadlines_.contains({deadline_us, id})) return std::nullopt;
   }
   if (result.status == table_full || result.status == deadline_too_far || result.status == too_old) {
-    if (is_promised && (result.status != too_old || known->second.results))
+    if (is_promised && (always_renews_ || deadline_us <= promised_us) &&
+        (result.status != too_old || known->second.results))
       return compare(known->second, attempt, result);
     const bool is_late = deadline_us > 0 && deadline_us < now_.value;
     if (result.status == table_full || (result.status == too_old ? is_late : is_far)) return std::nullopt;
@@ -85,8 +91,8 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt att
   }
   const std::uint64_t end_us = std::max(now_.value, is_far ? 0 : deadline_us) + window_us_;
   if (known != calls_.end() && (is_promised || result.status != executed)) {
-    // A repeat with a later deadline renews the record.
-    const std::uint64_t renewed_us = deadline_us > 0 ? deadline_us + window_us_ : 0;
+    // A repeat with a later deadline renews the record. Version 6 needs room for that, which the answer does not show.
+    const std::uint64_t renewed_us = always_renews_ && deadline_us > 0 ? deadline_us + window_us_ : deadline_us;
     Attempt first = known->second;
     if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, renewed_us);
     if (deadline_us > 0) first.allowed_us = std::max(first.allowed_us, end_us + (is_far ? 2 * window_us_ : 0));

@@ -31,8 +31,9 @@ struct CallViolation {
 // It does not check the size of the replicas' table of calls. Calls of a read-only client may run again. One thread.
 class CallModel {
  public:
-  // Sets the number, the agreed time and the settings of the next slot.
-  void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings);
+  // Sets the number, the agreed time, the settings and the protocol version of the next slot.
+  void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
+               std::uint32_t version = kLatestProtocolVersion);
   // Records the outcome of a request in that slot. Returns the violations.
   std::vector<CallViolation> note(const Application::Answer& answer, ClientRole role);
 
@@ -54,6 +55,7 @@ class CallModel {
 
   SequenceNumber sequence_;
   AgreedTime now_;
+  bool keeps_deadlines_ = true, always_renews_ = true;
   std::uint64_t window_us_ = 0;
   std::map<CallId, Attempt> calls_;  // the first attempt of each call
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;

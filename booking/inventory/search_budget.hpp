@@ -5,6 +5,7 @@
 #include <bit>
 
 #include "booking/inventory/voyage.hpp"
+#include "core/protocol_rules.hpp"
 
 namespace breakwater::booking {
 
@@ -16,7 +17,8 @@ struct Candidate {
 // Counts the steps of one search, and takes their cost from `work_left`, which must outlive this object.
 class SearchBudget {
  public:
-  explicit SearchBudget(std::uint64_t& work_left) : work_left_(work_left) {}
+  SearchBudget(std::uint64_t& work_left, const ProtocolRules& rules)
+      : work_left_(work_left), charges_distance_(rules.charges_full_work) {}
 
   // Returns false if these or earlier steps cost more than was left.
   bool take_steps(std::uint64_t count) {
@@ -36,7 +38,7 @@ class SearchBudget {
 
     const std::uint32_t rank = voyage.rank_near(suite_class, candidate.name, near);
     const std::uint32_t distance = std::max(rank, near) - std::min(rank, near);
-    take_steps(kStepsPerDoubling * (1 + std::bit_width(distance)));
+    if (charges_distance_) take_steps(kStepsPerDoubling * (1 + std::bit_width(distance)));
     return rank;
   }
 
@@ -45,6 +47,7 @@ class SearchBudget {
 
   std::uint64_t& work_left_;
   std::uint64_t unpaid_steps_ = 0;
+  bool charges_distance_;
 };
 
 }  // namespace breakwater::booking

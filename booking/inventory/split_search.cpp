@@ -5,8 +5,12 @@
 namespace breakwater::booking {
 
 SplitSearch::SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own,
-                         std::uint64_t& work_left)
-    : inventory_(inventory), classes_(classes), work_left_(work_left), budget_(work_left) {
+                         std::uint64_t& work_left, const ProtocolRules& rules)
+    : inventory_(inventory),
+      classes_(classes),
+      work_left_(work_left),
+      budget_(work_left, rules),
+      bounds_runs_(rules.bounds_splits) {
   free_.reserve(classes.size());
   for (const ClassLeg& leg : classes) free_.push_back(inventory.voyage(leg.voyage).suite_class(leg.suite_class).free);
   for (const Leg& leg : own) {
@@ -36,7 +40,7 @@ std::expected<SplitView, Reason> SplitSearch::find(std::span<const BookingId> id
         for (std::size_t taken = at; taken < run.end; ++taken) free_[taken].erase(seek(taken, run.suite));
         parts[i].push_back({ids[i], std::string(run.suite.name), {}});
         // The next guest has fewer suites to choose from, and so cannot find a longer run.
-        max_end = run.end;
+        if (bounds_runs_) max_end = run.end;
       }
       parts[i].back().voyages.push_back(inventory_.voyage(classes_[at].voyage).name());
     }

@@ -16,7 +16,8 @@ class SplitSearch {
  public:
   // `own` are the suites of a booking that moves; they count as free. All arguments must outlive the search, and the
   // inventory must not change. The search takes its cost from `work_left`.
-  SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left);
+  SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left,
+              const ProtocolRules& rules);
 
   // Returns the suites that each of `ids` would have in turn, or else sold_out or too_much_at_once. Call it once.
   std::expected<SplitView, Reason> find(std::span<const BookingId> ids);
@@ -39,6 +40,7 @@ class SplitSearch {
   std::vector<FreeSuites> free_;  // by voyage: includes `own`, and excludes the suites of the runs chosen so far
   std::uint64_t& work_left_;
   SearchBudget budget_;
+  bool bounds_runs_;
   bool is_out_of_work_ = false;
 };
 

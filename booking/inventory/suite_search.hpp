@@ -13,8 +13,9 @@ namespace breakwater::booking {
 class SuiteSearch {
  public:
   // All arguments must outlive the search, and the inventory must not change. It takes its cost from `work_left`.
-  SuiteSearch(const Inventory& inventory, const ClassLegs& classes, std::uint64_t& work_left)
-      : inventory_(inventory), classes_(classes), budget_(work_left) {}
+  SuiteSearch(const Inventory& inventory, const ClassLegs& classes, std::uint64_t& work_left,
+              const ProtocolRules& rules)
+      : inventory_(inventory), classes_(classes), budget_(work_left, rules) {}
 
   // Returns the next such suite in natural order, or else sold_out or too_much_at_once.
   std::expected<Legs, Reason> next();

@@ -166,8 +166,6 @@ void add_sales_check(Lines& text, const audit::Report& report) {
       !report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at;
   if (do_histories_differ) {
     text.add("  the histories differ, so there may be double sales that these stores do not show");
-  } else if (report.chain->last_outdated_slot().value > 0) {
-    text.add("  this program cannot execute the first slots of this group, so the sales are not recomputed");
   } else if (!report.sales_are_known) {
     text.add("  no store here has the whole history of this group, so the sales are not recomputed");
   } else if (report.double_sold.empty()) {
@@ -209,12 +207,6 @@ void add_store_checks(Lines& text, const audit::Report& report) {
 
 // Explains why the verdict leaves out the slots before a reconfiguration.
 void add_not_covered(Lines& text, const audit::Report& report) {
-  if (const SequenceNumber last = report.chain->last_outdated_slot(); last.value > 0) {
-    text.add(
-        "  not covered: slots {} to {}, because they ran under a protocol version below {}; Breakwater 2.1.0 audits "
-        "them",
-        report.chain->first_state().slot.next().value, last.value, kOldestProtocolVersion);
-  }
   for (const audit::CoverageGap& gap : report.coverage_gaps) {
     text.add(
         "  not covered: slots 1 to {0}, because the store that replica {1} used in configuration {2} {3}; if {4} "

@@ -8,7 +8,6 @@
 #include "audit/store_report.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
-#include "node/old_copy.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
@@ -126,7 +125,6 @@ CommandResult compact(const GlobalOptions& options, const StoreArguments& argume
   if (!has_store_file(directory))
     throw user_error("replica {} has no store in {}; run this on its host", id.value, directory.string());
   act_as_owner_of(cluster.store_file(id));
-  expect_not_outdated(directory, cluster.config);
 
   const auto mib = [](std::uint64_t bytes) {
     return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / (1 << 20));

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/protocol_rules.hpp"
+
 namespace breakwater {
 
 ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
@@ -38,7 +40,7 @@ bool ExpiringTable::has_room(std::uint64_t capacity, const CommandContext& conte
   const auto found = memory_of_.find(context.client);
   const std::uint64_t own = found == memory_of_.end() ? 0 : found->second;
   if (own + memory_ < capacity) return true;
-  if (2 * own >= capacity) return false;
+  if (!rules_of(context).shares_among_clients || 2 * own >= capacity) return false;
 
   const std::uint64_t counted = sharing_ == Sharing::half ? capacity / 2 : own;  // the most that counts per owner
   return own + counted * memory_of_.size() < capacity || own + memory_ - memory_above(counted) < capacity;
@@ -74,11 +76,14 @@ double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
 
 std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
   // The record goes into one of the `span` pages whose numbers begin at `first`.
-  constexpr std::uint64_t kSpansPerWindow = 16;
-  const std::uint64_t span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
-  std::uint64_t first = (expiry.value / span + 1) * span;
-  // The index treats a key's last record as its newest, so do not write to a page before that of the old record.
-  if (older.newest) first = std::max(first, older.newest->page());
+  std::uint64_t first = 0, span = UINT64_MAX;
+  if (rules_of(context).pages_by_expiry) {
+    constexpr std::uint64_t kSpansPerWindow = 16;
+    span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
+    first = (expiry.value / span + 1) * span;
+    // The index treats a key's last record as its newest, so do not write to a page before that of the old record.
+    if (older.newest) first = std::max(first, older.newest->page());
+  }
 
   auto page = pages_.lower_bound(first + span);
   if (page == pages_.begin() || std::prev(page)->first < first) return first;

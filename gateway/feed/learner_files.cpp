@@ -9,7 +9,6 @@
 #include "admin/stores/local_stores.hpp"
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
-#include "node/old_copy.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"
@@ -25,7 +24,6 @@ std::uint64_t first_index_from(ByteView seed) { return (std::uint64_t{Reader(see
 
 LearnerFiles::LearnerFiles(const ClusterDir& cluster, const std::string& purpose, const StoreIdentity& identity) {
   lock_dir(cluster.dir / "followers", purpose);
-  expect_not_outdated(store_dir(), cluster.config);
 
   const ByteView group = cluster.config.cluster.view();
   const bool is_restored = cluster.config.first_state.slot.value > 0;

@@ -7,7 +7,7 @@ namespace breakwater {
 
 // The oldest and the latest protocol version that this build runs. The version decides the results of commands. Each
 // configuration of a cluster has one version, and a program refuses a version that it does not run.
-inline constexpr std::uint32_t kOldestProtocolVersion = 7, kLatestProtocolVersion = 7;
+inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 7;
 
 // Returns the release as "MAJOR.MINOR.PATCH", plus "-dev" between releases. Static text; never fails; any thread.
 const char* version();

@@ -139,7 +139,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   event.fields = type->second.fields;
   for (auto& [name, value] : event.fields) {
     if (find_engine(name) != nullptr && !json.contains(name)) continue;  // its writer may not have had that engine
-    if (name == "lies" && !json.contains(name)) continue;                // a recording of version 2.1.0 lacks it
+    if ((name == "liars" || name == "lies") && !json.contains(name)) continue;  // older recordings lack them
     if (!std::visit([&, key = name](auto& target) { return take_field(json, key, target); }, value))
       return std::unexpected(fmt::format("its field '{}' is missing or wrong", name));
   }

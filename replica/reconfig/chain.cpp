@@ -93,13 +93,6 @@ Roster ChainEntry::roster(const Roster& group) const {
   return roster;
 }
 
-SequenceNumber Chain::last_outdated_slot() const {
-  SequenceNumber last;
-  for (std::size_t i = 0; i < reconfigurations_.size() && entries_[i].configuration.is_outdated(); ++i)
-    last = reconfigurations_[i].slot;
-  return last;
-}
-
 const ChainEntry* Chain::named(const Digest& name) const {
   const auto found = std::ranges::find(entries_, name, &ChainEntry::name);
   return found == entries_.end() ? nullptr : &*found;
@@ -141,8 +134,6 @@ std::expected<void, std::string> Chain::add(const Reconfiguration& reconfigurati
   }
   if (const auto fault = validation_error(reconfiguration.next))
     return std::unexpected(fmt::format("{} is not valid: {}", name, *fault));
-  if (reconfiguration.next.is_outdated() && !ending.configuration.is_outdated())
-    return std::unexpected(fmt::format("{} goes back to an outdated protocol version", name));
   entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
   reconfigurations_.push_back(reconfiguration);
   return {};

@@ -69,8 +69,6 @@ class Chain {
   bool is_cleared_after(std::uint32_t number, ReplicaId id, std::uint32_t up_to = UINT32_MAX) const;
   const std::vector<Reconfiguration>& reconfigurations() const { return reconfigurations_; }
 
-  // The last slot of the first configurations, whose protocol version this program no longer runs; 0 if there is none.
-  SequenceNumber last_outdated_slot() const;
   // Returns the configuration with this name, or null.
   const ChainEntry* named(const Digest& name) const;
   // The configuration that decides slot `n`.

@@ -71,13 +71,6 @@ std::string ids_of(const Configuration& configuration) {
   return listed(std::set(ids.begin(), ids.end()));
 }
 
-std::string protocol_version_error(std::uint32_t protocol_version) {
-  return fmt::format(
-      "it has protocol version {}, and this program runs only version {} and later; run the group with Breakwater "
-      "2.1.0, and switch it with 'breakwater group change --protocol-version latest'",
-      protocol_version, kOldestProtocolVersion);
-}
-
 std::string wire_version_error(const std::set<ReplicaId>& replicas) {
   return fmt::format(
       "this program is Breakwater {}, and cannot talk to the other version that runs on {} {}; stop all replicas, "
@@ -104,6 +97,8 @@ std::optional<std::string> validation_error(const Configuration& c) {
   if (c.replicas.size() < engine->min_replicas) {
     return fmt::format("a {} group needs at least {} replicas ({})", c.engine, engine->min_replicas, engine->size_hint);
   }
+  if (c.protocol_version < kOldestProtocolVersion)
+    return fmt::format("the protocol version must be {} or later", kOldestProtocolVersion);
   if (!c.replicas.contains(c.first)) return fmt::format("replica {} is not a member, so it cannot lead", c.first.value);
   if (auto fault = members_error(c.replicas)) return fault;
   return validation_error(c.protocol, *engine);

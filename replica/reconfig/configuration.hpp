@@ -43,7 +43,7 @@ struct Member {
 struct Configuration {
   std::uint32_t number = 1;
   std::string engine;                                       // the name of an EngineDescriptor
-  std::uint32_t protocol_version = kOldestProtocolVersion;  // "rules" in cluster.toml and in JSON
+  std::uint32_t protocol_version = kLatestProtocolVersion;  // "rules" in cluster.toml and in JSON
   ProtocolSettings protocol;
   std::map<ReplicaId, Member> replicas;
   ReplicaId first;  // the primary of view 0, or the first candidate
@@ -54,8 +54,6 @@ struct Configuration {
   ExecutionSettings execution_settings() const {
     return {protocol.checkpoint_interval, protocol.service, protocol_version};
   }
-  // True if this program no longer runs the protocol version, and so must never execute this configuration's slots.
-  bool is_outdated() const { return protocol_version < kOldestProtocolVersion; }
   const Member* member(ReplicaId id) const;
   std::set<ReplicaId> with_standing(Standing standing) const;
   bool operator==(const Configuration&) const = default;
@@ -65,8 +63,6 @@ struct Configuration {
 std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
-// Returns the error for a file whose version is below kOldestProtocolVersion. The caller prefixes the file's name.
-std::string protocol_version_error(std::uint32_t protocol_version);
 // Returns the error message about replicas whose program has another wire version.
 std::string wire_version_error(const std::set<ReplicaId>& replicas);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
+#include "core/protocol_rules.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater {
@@ -18,6 +19,10 @@ bool share_a_key(const PublicKeys& a, const PublicKeys& b) {
 
 bool has_key(const Configuration& configuration, const PublicKeys& keys) {
   return std::ranges::any_of(configuration.replicas, [&](const auto& m) { return share_a_key(m.second.keys(), keys); });
+}
+
+bool are_acceptable(const PublicKeys& keys, const ChainEntry& chain_entry) {
+  return !ProtocolRules{chain_entry.configuration.protocol_version}.checks_new_client_keys || are_valid(keys);
 }
 
 }  // namespace
@@ -186,7 +191,7 @@ bool GroupState::is_in_effect(const AddClient& add) const {
 }
 
 GroupReason GroupState::refusal(const AddClient& add) const {
-  if (!is_client_name(add.name) || !are_valid(add.keys)) return GroupReason::malformed;
+  if (!is_client_name(add.name) || !are_acceptable(add.keys, chain_entry_)) return GroupReason::malformed;
   if (client_named(clients_, add.name) != clients_.end()) return GroupReason::name_taken;
   if (clients_.size() >= kMaxClients || clients_.rbegin()->first >= kLastClient) return GroupReason::too_many_clients;
   const bool is_planned = plan() != nullptr && has_key(plan()->next, add.keys);
@@ -203,7 +208,7 @@ bool GroupState::is_in_effect(const RotateClient& rotate) const {
 }
 
 GroupReason GroupState::refusal(const RotateClient& rotate) const {
-  if (!are_valid(rotate.keys)) return GroupReason::malformed;
+  if (!are_acceptable(rotate.keys, chain_entry_)) return GroupReason::malformed;
   const auto known = client_named(clients_, rotate.name);
   if (known == clients_.end() || known->second.is_revoked) return GroupReason::unknown_client;
   if (known->second.version != rotate.replaces) return GroupReason::superseded;

@@ -305,12 +305,11 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
-    config.protocol_version = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX));
-    if (first_error.empty() && config.is_outdated())
-      first_error = protocol_version_error(config.protocol_version) + ", then use the new cluster.toml";
+    config.protocol_version = static_cast<std::uint32_t>(s.number("rules", kOldestProtocolVersion, UINT32_MAX));
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection");
+    s.flag("began_with_changes");  // release 1.0.0 wrote it; it has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
     if (find_engine(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
   }

@@ -29,7 +29,7 @@ struct Hotel {
   }
   Applied apply(const Command& command, std::uint32_t client = 1, std::uint64_t work = kMaxExtraWork) {
     const ClientRole role = client == kOperator ? ClientRole::operator_role : ClientRole::writer;
-    return machine.apply(encode(command), {ClientId(client), role, now, work, settings});
+    return machine.apply(encode(command), {ClientId(client), role, now, work, settings, version});
   }
   Result ask(const Command& command, std::uint32_t client = 1) {
     return decode_result(apply(command, client).result).value();
@@ -59,6 +59,7 @@ struct Hotel {
   }
   void pass(std::uint64_t seconds) { now = now.plus(seconds * kSecond); }
 
+  std::uint32_t version = kLatestProtocolVersion;
   BookingMachine machine;
   AgreedTime now{kSecond};
   ServiceSettings settings;
@@ -241,6 +242,13 @@ BOOST_AUTO_TEST_CASE(a_split_stays_within_the_budget) {
   const Applied party = apply(Party{stay.target.voyages, nights(1, 16), "C", {}, {}});
   BOOST_TEST(party.extra_work == kMaxExtraWork);
   BOOST_TEST(party.result == encode(Result{false, Reason::no_single_suite, {}}));  // the split is too long to keep
+
+  CommandContext older{ClientId(1), ClientRole::writer, now};
+  older.protocol_version = 6;
+  const Bytes whole = machine.apply(encode(Party{stay.target.voyages, nights(1, 16), "C", {}, {}}), older).result;
+  const SplitView split = std::get<SplitView>(decode_result(whole).value().view);
+  BOOST_TEST(!split.is_fewest);
+  BOOST_TEST(split.parts.size() == 16 * 128);
 }
 
 BOOST_AUTO_TEST_CASE(only_a_command_that_will_change_a_booking_is_a_follow_up) {
@@ -351,6 +359,9 @@ BOOST_AUTO_TEST_CASE(cancellations_stop_only_the_desks_that_made_them) {
   }
 
   restart();
+  version = 6;
+  BOOST_TEST(execute(Reserve{any, "a"}) == "too_many_tombstones");
+  version = 7;
   std::uint32_t cancelled = 0;
   for (; cancelled < kTableRecords && ask(Reserve{any, "a"}).accepted; ++cancelled) execute(Cancel{"a", {}, true});
   BOOST_TEST(cancelled == kTableRecords / 5);  // one of four desks
@@ -362,13 +373,17 @@ BOOST_AUTO_TEST_CASE(one_desk_cannot_fill_a_waitlist) {
   restart();
   const Wait next{"N1", "C", "next"};
   BOOST_TEST(execute(next) == "waitlist_full");
+  version = 6;
+  BOOST_TEST(execute(next, kOther) == "waitlist_full");
+  version = 7;
   BOOST_TEST(execute(next, kOther) == "accepted");
 
   for (const char* id : {"a", "N100", "N9000"}) execute(Cancel{id});
   BOOST_TEST(std::get<WaitView>(ask(Wait{"N1", "C", "last"}).view).place == kMaxWaitingPerVoyage - 1);
 }
 
-BOOST_AUTO_TEST_CASE(expired_holds_displace_those_of_the_same_desk) {
+BOOST_DATA_TEST_CASE(expired_holds_displace_those_of_the_same_desk, boost::unit_test::data::make({6u, 7u}), protocol) {
+  version = protocol;
   const Target any{{"N1"}, {}, "C"};
   execute(Hold{any, "other", 1}, kOther);
   pass(1);
@@ -377,8 +392,8 @@ BOOST_AUTO_TEST_CASE(expired_holds_displace_those_of_the_same_desk) {
     pass(1);
   }
   restart();
-  BOOST_TEST(execute(Confirm{"other"}, kOther) == "hold_expired");
-  BOOST_TEST(execute(Confirm{"N1"}) == "unknown_booking");
+  BOOST_TEST(execute(Confirm{"other"}, kOther) == (protocol == 7 ? "hold_expired" : "unknown_booking"));
+  BOOST_TEST(execute(Confirm{"N1"}) == (protocol == 7 ? "unknown_booking" : "hold_expired"));
 }
 
 BOOST_AUTO_TEST_CASE(a_class_cannot_be_extended_to_fewer_suites) {

@@ -16,8 +16,6 @@ from rig.browser import Browser
 
 ADVICE = "add it to tests/formats/write_proofs.py, and run that"
 NO_CHANGES = {"--help", "--dir", "--json", "--timeout", "--as", "--dry-run", "show", "approve", "cancel", "request"}
-# This program runs one protocol version, so it cannot switch. formats_test.py has a receipt from after a switch.
-NO_CHANGES |= {"--protocol-version"}
 
 
 class SavedProofs(ClusterTest):

@@ -153,12 +153,14 @@ class Recorder:
 
     def record(self):
         self.cluster.init("--desks", 1, "--fault-injection", "--hosts", HOST, timers=DEFAULT_TIMERS)
+        self.cluster.set(rules=5)
         self.cluster.start()
         self.cluster.open("V", "C", 99)
         self.save_roster("first")
         self.reserve("the first configuration")
         first = self.forger()
 
+        self.step("a later protocol version", "change", "--protocol-version", "latest")
         self.change("change", "--engine", "raft", *setting(RAFT_SETTINGS))
         raft = self.forger()
         self.step("Raft and back, with other settings", "change", "--engine", "pbft", *setting(PBFT_SETTINGS))

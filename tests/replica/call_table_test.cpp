@@ -71,7 +71,7 @@ struct Group {
     last = answer.results;
     commands_run += answer.commands;
     if (auditor) {
-      auditor->at_slot(SequenceNumber(slot), now, execution.service);
+      auditor->at_slot(SequenceNumber(slot), now, execution.service, execution.version);
       for (const auto& violation : auditor->note(answer, ClientRole::writer))
         BOOST_FAIL("slot " << slot << ": " << violation.what);
     }
@@ -175,6 +175,20 @@ BOOST_AUTO_TEST_CASE(a_key_lasts_a_window_beyond_its_deadline_and_is_then_too_ol
   BOOST_TEST(send(call("k", "x", deadline) + call("new", "x", later)) == "call_too_old: deadline_passed: ");
 }
 
+BOOST_AUTO_TEST_CASE(version_6_keeps_the_key_of_a_later_deadline_or_refuses_it) {
+  execution.version = 6;
+  restart();
+  send(call("k") + call("other"));
+  now = in(kWindow - 1);
+  const AgreedTime deadline = in(kWindow);
+  BOOST_TEST(send(call("k", "x", deadline.next()) + call("k", "x", deadline)) == "deadline_too_far: repeated:1 ");
+  fill(kOne, "a");
+  BOOST_TEST(send(call("other", "x", deadline) + call("other", "x", in(1))) == "idempotency_table_full: repeated:2 ");
+  now = in(2 * kWindow);
+  restart();
+  BOOST_TEST(send(call("k", "x", deadline)) == "repeated:1 ");
+}
+
 BOOST_AUTO_TEST_CASE(no_deadline_of_a_call_that_ran_gets_deadline_passed) {
   const AgreedTime first = in(kWindow), second = in(2 * kWindow - 1);
   BOOST_TEST(send(call("k", "x", first) + call("k", "x", second) + call("j", "x", first)) ==
@@ -248,12 +262,15 @@ BOOST_AUTO_TEST_CASE(no_attempt_of_a_call_that_ran_is_later_told_that_it_did_not
   }
 }
 
-// A group that has switched from protocol version 5 has slots, but no history of its windows yet.
-BOOST_AUTO_TEST_CASE(a_deadline_from_before_the_window_history_may_be_forgotten) {
+BOOST_AUTO_TEST_CASE(what_an_older_version_forgot_is_too_old) {
+  execution.version = kOldestProtocolVersion;
+  restart();
   const AgreedTime deadline = in(kWindow);
-  WindowHistory history;
-  history.note(kWindow * kSecond, now, deadline.next());
-  BOOST_TEST(history.may_have_forgotten(deadline, deadline.next()));
+  BOOST_TEST(send(call("k", "x", deadline) + call("far", "x", in(9 * kWindow))) == "executed:1 executed:2 ");
+  execution.version = kLatestProtocolVersion;
+  restart();
+  now = deadline.next();
+  BOOST_TEST(send(call("k", "x", deadline)) == "call_too_old: ");
 }
 
 BOOST_AUTO_TEST_CASE(a_long_record_keeps_no_other_from_expiring) {
@@ -327,6 +344,11 @@ BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {
 BOOST_AUTO_TEST_CASE(a_client_beyond_its_share_leaves_room_for_others) {
   const int half = fill(kOne, "a");
   execution.service.set(kIdempotencyTableBytes, kTableBytes / 4);
+  execution.version = 6;
+  restart();
+  BOOST_TEST(fill(kTwo, "a") == 0);
+
+  execution.version = 7;
   restart();
   BOOST_TEST(fill(kOne, "b") == 0);
   BOOST_TEST(std::abs(fill(kTwo, "a") - half / 8) <= 1);
@@ -351,10 +373,12 @@ BOOST_AUTO_TEST_CASE(the_audit_accepts_the_table_while_its_settings_go_up_and_do
     Group group;
     BOOST_TEST_INFO_SCOPE("seed " << seed);
     group.auditor.emplace();
+    group.execution.version = kOldestProtocolVersion;
     group.restart();
 
     while (group.slot < 1000) {
       if (random.below(40) == 0) {
+        if (group.execution.version < kLatestProtocolVersion && random.below(4) == 0) ++group.execution.version;
         group.execution.service.set(kIdempotencyTableBytes, std::uint64_t{256} << random.below(10));
         group.set_window(std::uint64_t{1} << random.below(8));
       }

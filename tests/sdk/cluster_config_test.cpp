@@ -289,7 +289,7 @@ const Fault kFaults[] = {
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
     {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
-    {"rules = 7", "rules = 6", "has protocol version 6, and this program runs only version 7 and later"},
+    {"rules = 7", "rules = 4", "cluster.rules must be a whole number from 5"},
     {"rules = 7\n", "", "cluster.rules is missing"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},

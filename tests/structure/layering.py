@@ -54,6 +54,7 @@ READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSyst
 # Only ReplicaLinks reads a client's transport, because it charges each frame to its sender.
 READS_CLIENT_TRANSPORT = re.compile(r"(?:links|client)\S*transport\(\)\.poll\(|<ClientTransport> \w+;")
 BOOKING_WORD = re.compile(r"(?i)(?<![a-z])(?:booking|desk|suite|voyage)")
+LISTS_OF_ALL_PARTS = ("mutant_list.hpp", "protocol_rules.hpp")  # they only name things, also of the booking service
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
 
@@ -91,7 +92,7 @@ def violations(root):
             found.append(f"{name} reads a clock: use node/os/clocks.hpp")
         if not name.startswith("net/") and READS_CLIENT_TRANSPORT.search(text):
             found.append(f"{name} reads a client's transport without a budget: use ReplicaLinks")
-        if name.startswith("core/") and file.name != "mutant_list.hpp" and (word := BOOKING_WORD.search(text)):
+        if name.startswith("core/") and file.name not in LISTS_OF_ALL_PARTS and (word := BOOKING_WORD.search(text)):
             found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
         found += [
             f"{name} includes {included}: {why}"

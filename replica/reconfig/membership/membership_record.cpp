@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "store/repair.hpp"
-
 namespace breakwater {
 
 namespace {
@@ -49,26 +47,6 @@ std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(cons
   if (!decodes)
     return std::unexpected(StoreError{fmt::format("{}: its chain of configurations does not decode", store.where())});
   return reconfigurations;
-}
-
-// A replica saves a checkpoint at the last slot of each configuration, and recovers from its latest checkpoint.
-std::expected<void, StoreError> refuse_outdated_state(const Store& store, const Chain& chain) {
-  const auto checkpoint = checkpoint_of(store);
-  if (!checkpoint) return std::unexpected(checkpoint.error());
-  const auto last_slot = store.last_key(Table::archive);
-  if (!last_slot) return std::unexpected(last_slot.error());
-  const auto membership = membership_of(store);
-  if (!membership) return std::unexpected(membership.error());
-
-  const bool has_state = checkpoint->value > 0 || last_slot->has_value();
-  const ChainEntry* const entered = chain.named(membership->chain_entry);
-  const bool has_switched =
-      *checkpoint >= chain.last_outdated_slot() && (entered == nullptr || !entered->configuration.is_outdated());
-  if (!has_state || has_switched) return {};
-  return std::unexpected(StoreError::not_of_the_store(
-      fmt::format("{}: this store has missed its group's switch from protocol version {}; run it with Breakwater "
-                  "2.1.0 until it has caught up, or else replace a member, and remove a follower's directory",
-                  store.where(), chain.of_slot(*checkpoint).configuration.protocol_version)));
 }
 
 }  // namespace breakwater

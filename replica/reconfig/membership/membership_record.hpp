@@ -21,8 +21,4 @@ Record reconfiguration_record(const Reconfiguration& reconfiguration);
 // Returns the store's reconfigurations in order, unchecked.
 std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(const Store& store);
 
-// Returns an error if `store` has a state of a protocol version that this program no longer runs. Continuing from that
-// state would execute slots under the wrong rules. A store without a state passes: it can fetch a newer one.
-std::expected<void, StoreError> refuse_outdated_state(const Store& store, const Chain& chain);
-
 }  // namespace breakwater

@@ -93,7 +93,7 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   chain_ = learned_chain_;
   saved_reconfigurations_ = reconfigurations->size();
   membership_ = *membership;
-  return refuse_outdated_state(store, chain_);
+  return {};
 }
 
 // Chooses the role and keys that the replica should have. `membership` gives the configuration of its state.

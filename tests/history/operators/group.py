@@ -112,6 +112,7 @@ class Group:
             self.files.append(text)
         file = tomllib.loads(text)
         self.engine, self.configuration = file["cluster"]["engine"], file["cluster"].get("configuration", 1)
+        self.protocol_version = file["cluster"]["rules"]
         self.settings = {"operators_needed": 1} | file["protocol"]
         self.may_be_full |= min(self.settings["max_suites"], self.settings["idempotency_table_bytes"]) < 10**6
         self.members = {member["id"] for member in file["replica"]}

@@ -60,9 +60,8 @@ class Coverage(unittest.TestCase):
     def test_each_kind_of_change_has_a_step(self):
         # A history restores on one machine. The test of the runbook makes a plan with requests.
         # Only a clock that was far ahead calls for --risk-double-execution: tests/admin/health/wrong_clock_test.py.
-        # A switch of the protocol version needs two programs, so tests/admin/reconfig/upgrade_test.py has it.
         for command, file, exempt in (
-            ("change", "steps.py", {"--as", "--protocol-version"}),
+            ("change", "steps.py", {"--as"}),
             ("restore plan", "restores.py", {"--request", "--risk-double-execution"}),
         ):
             options = set(re.findall(r"(?m)^  (--[a-z-]+)", run_program("group", *command.split(), "--help").stdout))
@@ -121,7 +120,7 @@ class Truth(unittest.TestCase):
         self.assertEqual(player.shrink(failure, end=float("inf")).history, [0, 3, 8, 11])
 
 
-CREATE = ["create_group", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4"}]
+CREATE = ["create_group", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4", "is_old": False}]
 RESTORE = [
     "restore",
     {"members": [], "others": [], "kills": True, "damage": None, "version": 0, "drops": 0, "option": ""},

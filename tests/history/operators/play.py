@@ -37,7 +37,7 @@ class World:
         self.group, self.ledger, self.browser = Group(cluster, home), Ledger(), browser
         self.site = Site(self.group, self.ledger)
         self.volume = None  # only a history that fills the disk has one
-        self.first_receipt = None
+        self.latest_protocol_version = self.first_receipt = None
         self.renewed = []  # the calls that were last repeated with new deadlines
         self.played, self.failures = [], {}  # the failures are by check
 

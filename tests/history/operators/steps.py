@@ -63,8 +63,9 @@ def step(weight=1, needs_quorum=True, **choices):
     extra=(0, 0, 1, 2),
     edits=SETTINGS,
     volume=("ext4", "xfs", "btrfs"),
+    is_old=(False, False, False, True),
 )
-def create_group(world, engine, extra, edits, volume):
+def create_group(world, engine, extra, edits, volume, is_old):
     """Each history begins with this. Before the first start, the operator may edit the settings by hand."""
     group = world.group
     if world.volume:
@@ -72,7 +73,10 @@ def create_group(world, engine, extra, edits, volume):
     replicas = extra + (4 if engine == "pbft" else 3)
     group.run(f"init --fault-injection --engine {engine} --replicas {replicas} --base-port {group.cluster.first_port}")
     group.read_cluster_file()
+    world.latest_protocol_version = group.protocol_version
     edits = {name: value for name, value in fitting(group, edits).items() if name not in NOT_AT_FIRST}
+    if is_old:
+        edits["rules"] = 6  # the protocol version of release 2.0.0
     if edits:
         group.note(f"# edit cluster/cluster.toml: {edits}")
         group.cluster.set(**edits)
@@ -131,6 +135,7 @@ def finish_bookings(world, count, cancels):
 
 @step(2)
 def repeat_with_new_deadlines(world):
+    upgrade_protocol(world)  # version 6 does not promise to renew the key
     world.group.note("# callers repeat their calls with the same keys and new deadlines")
     calls = [call for call in world.ledger.calls if call.slot and time.time() < call.remembered_until]
     world.renewed = calls[:: len(calls) // 8 + 1]
@@ -276,6 +281,12 @@ def switch_engine(world):
         group.repair()
     newcomer = f" --add {group.new_address()}" * (len(group.members) < 4)
     change(world, f"group change --engine {'raft' if group.engine == 'pbft' else 'pbft'}{newcomer}")
+
+
+@step()
+def upgrade_protocol(world):
+    if world.group.protocol_version < world.latest_protocol_version:
+        change(world, "group change --protocol-version latest")
 
 
 @step()

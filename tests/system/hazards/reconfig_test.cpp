@@ -193,6 +193,13 @@ BOOST_AUTO_TEST_CASE(the_group_refuses_a_key_that_is_not_valid) {
     const RotateClient rotate{sim::client_name(ClientId(5)), KeyVersion(0), keys};
     BOOST_TEST(world.ask_group(Approve{rotate})->reason == GroupReason::malformed);
   }
+  ChainEntry older = world.group().history().latest();  // its slots must execute as they once did
+  older.configuration.protocol_version = kOldestProtocolVersion;
+  GroupState state(world.group().roster());
+  state.enter(older);
+  const GroupCommand add = Approve{AddClient{"night", ClientRole::writer, {{{3}}, valid.transport_key}}};
+  BOOST_TEST(state.apply(encode(add), {ClientId(0), ClientRole::operator_role, {}}, SequenceNumber(1), true).reason ==
+             GroupReason::none);
 }
 
 BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
