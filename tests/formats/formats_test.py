@@ -105,9 +105,9 @@ class Release1(SavedGroup):
         for field in ("root", "sequence", *later_slots):
             self.assertEqual(now[field], then[field], field)
 
-        plan = self.cluster.ask(
-            "group", "restore", "plan", saved, self.cluster.export(2), tmp / "manifest", "--into", tmp / "new"
-        )
+        files = saved, self.cluster.export(2), tmp / "manifest"
+        planned = self.cluster.run_accepting("group", "restore", "plan", *files, "--into", tmp / "new", "--json")
+        plan = json.loads(planned.stdout)
         doubts = " ".join(plan["uncertainties"])
         self.assertNotIn("has not signed it", doubts)
         self.assertEqual("an older program made it" in doubts, self.export_format < 4, doubts)
@@ -161,7 +161,7 @@ class Release1(SavedGroup):
         saved = self.saved_export()
         for number in range(4):  # the disks are lost, so the restore sees no later slots
             shutil.rmtree(self.cluster.replica_dir(number), ignore_errors=True)
-        self.cluster.restore([saved])
+        self.cluster.restore([saved], accepts_losses=True)
         self.cluster.start()
         self.assertIn("suite A-1", self.book("show", "--booking", "long"))
         self.book("reserve", "--voyage", "V2", "--class", "A", "--booking", "new")
@@ -221,7 +221,8 @@ class SwitchedGroup(SavedGroup):
     @runs_replicas
     def test_exports_from_before_and_after_the_switch_restore_it(self):
         self.cluster.run("store", "verify", self.saved("before/export"))
-        self.cluster.restore([self.saved("before/export"), self.saved("export"), self.cluster.export(2)])
+        exports = [self.saved("before/export"), self.saved("export"), self.cluster.export(2)]
+        self.cluster.restore(exports, accepts_losses=True)
         self.cluster.start()
         self.expect_both_bookings()
 
@@ -239,8 +240,8 @@ class SwitchedGroup(SavedGroup):
         data.write_bytes(data.read_bytes().replace(leaf, bytes([leaf[0] ^ 1]) + leaf[1:]))
 
         slots_only = cluster.tmp / "slots-only"
-        cluster.run("store", "export", "--id", 1, slots_only, expect=None)
-        cluster.restore([slots_only])
+        cluster.run("store", "export", "--id", 1, slots_only, expect=3)
+        cluster.restore([slots_only], accepts_losses=True)
         cluster.start()
         self.expect_both_bookings()
         self.assertIn("suite C-3", self.book("show", "--booking", "late"))
