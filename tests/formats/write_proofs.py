@@ -174,7 +174,7 @@ class Recorder:
         self.save_roster("latest")
         self.add_forgeries(first, raft, self.forger())
 
-        self.cluster.restore(exports, old=old)
+        self.cluster.restore(exports, old=old, accepts_losses=True)
         self.cluster.start()
         self.changes.append("restore")
         self.save_roster("restored")
