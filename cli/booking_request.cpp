@@ -324,7 +324,8 @@ bool Sender::save_receipt(const RequestOutcome& outcome, Lines& text) {
   const Chain& chain = client_.chain();
   const ChainEntry& entry = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
-    const auto written = write_new_file(receipt_file_, with_reconfigurations(chain, entry, encode(*outcome.receipt)));
+    const auto written =
+        write_new_file(receipt_file_, with_reconfigurations(chain, entry, encode(*outcome.receipt)), cluster_.dir);
     if (written) text.add("  receipt {}", receipt_file_);
     else receipt_error_ = fmt::format("{}; the outcome stands", written.error());
   } else if (outcome.status != ReplyStatus::executed) {

@@ -17,6 +17,7 @@
 #include "lab/sim/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/file_modes.hpp"
 
 namespace breakwater::cli {
 
@@ -128,6 +129,7 @@ void write_report(const scenario::Scenario& played, const scenario::RecordedRun&
     Json unused;
     runs.push_back(play_once(*control, a, unused));
   }
+  create_private_file(a.report);
   write_whole_file(a.report, scenario::html_report(runs));
 }
 

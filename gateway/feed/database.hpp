@@ -46,6 +46,9 @@ class Database {
   virtual bool is_gone() { return false; }
 };
 
+// Creates an empty, private database, unless the file exists. SQLite gives its -wal and -shm files the same mode.
+void create_sqlite_file(const std::filesystem::path& file);
+// Creates a missing file in that way.
 std::unique_ptr<Database> open_sqlite(const std::filesystem::path& file);
 // `address` is a URL or a connection string, as psql takes it.
 std::unique_ptr<Database> open_postgresql(const std::string& address);

@@ -50,6 +50,7 @@ Journal::Journal(const std::filesystem::path& file) : file_(file), database_(ope
 }
 
 void Journal::copy_to(const std::filesystem::path& file) {
+  create_sqlite_file(file);
   database_->run("VACUUM INTO $1", {file.string()});
   sync_tree(file);
 }

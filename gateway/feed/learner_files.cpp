@@ -11,6 +11,7 @@
 #include "node/host/shared_settings.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/file_modes.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
@@ -20,10 +21,22 @@ namespace breakwater::feed {
 namespace {
 // Makes an EventIds::first_index from the first four bytes of `seed`.
 std::uint64_t first_index_from(ByteView seed) { return (std::uint64_t{Reader(seed).u32()} + 1) * EventIds::kIndexes; }
+
+// Releases before 4.0 left their copies to the umask. A copy that no process uses any more holds bookings too, so this
+// takes the directories of all learners.
+void make_copies_private(const std::filesystem::path& followers) {
+  std::error_code none;
+  for (const std::filesystem::directory_entry& copy : std::filesystem::directory_iterator(followers, none)) {
+    if (!std::filesystem::exists(copy.path() / "lock", none) || make_tree_private(copy)) continue;
+    std::cerr << fmt::format("breakwater: other users may read the bookings in {0}; as its owner, run: chmod 700 {0}\n",
+                             printable(copy.path().string()));
+  }
+}
 }  // namespace
 
 LearnerFiles::LearnerFiles(const ClusterDir& cluster, const std::string& purpose, const StoreIdentity& identity) {
   lock_dir(cluster.dir / "followers", purpose);
+  make_copies_private(dir_.parent_path());
 
   const ByteView group = cluster.config.cluster.view();
   const bool is_restored = cluster.config.first_state.slot.value > 0;
@@ -89,6 +102,7 @@ bool LearnerFiles::reopen(const StoreIdentity& identity) {
     store_.reset();
     create_directories_durably(dir_);
     if (!lock_.emplace(dir_ / "lock").take()) throw UserError(dir_.string() + " is in use by another process");
+    make_tree_private(dir_);
     if (journal_->is_gone()) renew_journal();
   }
   if (!store_ || must_discard_) return false;

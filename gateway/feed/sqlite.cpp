@@ -7,6 +7,7 @@
 
 #include "gateway/feed/database.hpp"
 #include "sdk/config/file_stamp.hpp"
+#include "store/files/file_modes.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/mapping_faults.hpp"
 
@@ -14,13 +15,17 @@ namespace breakwater::feed {
 
 namespace {
 
+constexpr const char* kUsualFix = "check that file and its disk";
+
 class Sqlite final : public Database {
  public:
   explicit Sqlite(const std::filesystem::path& file) : file_(file.string()) {
     constexpr int kBusyTimeoutMs = 30'000;
+    create_sqlite_file(file);
     sqlite3* opened = nullptr;
-    const int code = sqlite3_open_v2(file_.c_str(), &opened,
-                                     SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
+    // SQLite would take some relative names for a URI, or for a database in memory.
+    const int code = sqlite3_open_v2(std::filesystem::absolute(file).c_str(), &opened,
+                                     SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
     connection_.reset(opened);
     if (code != SQLITE_OK) throw failure();
     sqlite3_busy_timeout(opened, kBusyTimeoutMs);
@@ -104,8 +109,7 @@ class Sqlite final : public Database {
                       : code == SQLITE_IOERR || code == SQLITE_CANTOPEN ? sqlite3_system_errno(connection_.get())
                                                                         : 0;
     return {code == SQLITE_BUSY || is_transient_errno(cause) ? transient : permanent,
-            fmt::format("{}: {}", file_, sqlite3_errmsg(connection_.get())),
-            fix_for_errno(cause, "check that file and its disk")};
+            fmt::format("{}: {}", file_, sqlite3_errmsg(connection_.get())), fix_for_errno(cause, kUsualFix)};
   }
 
   std::string file_;
@@ -116,6 +120,14 @@ class Sqlite final : public Database {
 };
 
 }  // namespace
+
+void create_sqlite_file(const std::filesystem::path& file) {
+  if (create_private_file(file)) return;
+  const int cause = errno;
+  throw DatabaseError(is_transient_errno(cause) ? DatabaseError::Kind::transient : DatabaseError::Kind::permanent,
+                      fmt::format("{}: {}", file.string(), sqlite3_errstr(SQLITE_CANTOPEN)),
+                      fix_for_errno(cause, kUsualFix));
+}
 
 // With a write-ahead log, readers never wait. Each commit is synced.
 std::unique_ptr<Database> open_sqlite(const std::filesystem::path& file) {

@@ -13,6 +13,7 @@
 #include "lab/scenario/mutants.hpp"
 #include "node/events/event_fields.hpp"
 #include "node/monitoring/trace_buffer.hpp"
+#include "store/files/file_modes.hpp"
 
 namespace breakwater::scenario {
 
@@ -252,6 +253,7 @@ std::string html_report(const std::vector<RecordedRun>& runs) {
 }
 
 void begin_trace(const std::filesystem::path& data_dir) {
+  create_private_file(data_dir / TraceBuffer::kFileName);
   const std::ofstream empty(data_dir / TraceBuffer::kFileName);
 }
 

@@ -1,11 +1,14 @@
-// Tells whether a file system can keep a secret file from other users.
+// Keeps files from the other users of the machine: those with secrets, and those with bookings.
 #pragma once
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,5 +33,51 @@ inline bool ignores_file_modes(const std::filesystem::path& directory) {
 inline constexpr std::string_view kIgnoresFileModes =
     "this file system opens every file to all users, as a Windows drive does in WSL, so it cannot hold keys; "
     "use a directory on a Linux file system, as with --dir ~/cluster";
+
+// Judges the mode of a file that holds a `secret`, such as "key" or "token". If others can read or change it, returns
+// what to tell the user, after the file's name. A missing file has no such fault.
+inline std::optional<std::string> secret_file_fault(const std::filesystem::path& file, const std::string& secret) {
+  struct stat info{};
+  if (::stat(file.c_str(), &info) != 0) return std::nullopt;
+  // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
+  struct statvfs mount{};
+  const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+  // Kubernetes' `fsGroup` gives a group of this process access to all files of a volume. If we own the file, undo that.
+  const bool is_of_fs_group =
+      (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
+  if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);
+
+  if ((info.st_mode & (S_IWGRP | S_IRWXO)) == 0 || is_of_fs_group || is_read_only) return std::nullopt;
+  if (ignores_file_modes(file.parent_path())) return std::string(kIgnoresFileModes);
+  return "the " + secret + " is open to others; run: chmod 600 " + file.string();
+}
+
+// Creates an empty file that only its owner may use. Call it before a stream or a library opens the file, which would
+// leave the mode to the umask. A file that exists keeps its mode, and is not opened: closing it would drop this
+// process's SQLite locks. Returns false, and sets errno, on an error; the caller's own open() then meets the same.
+inline bool create_private_file(const std::filesystem::path& file) {
+  if (::access(file.c_str(), F_OK) == 0) return true;
+  return FileDescriptor(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)).is_open();
+}
+
+// Takes all rights of the group and of others from a directory, and from what is in it. It follows no link within.
+// Returns whether the directory itself is private now, which keeps others from all the rest.
+inline bool make_tree_private(const std::filesystem::path& directory) {
+  namespace fs = std::filesystem;
+  constexpr fs::perms kOfOthers = fs::perms::group_all | fs::perms::others_all;
+  std::error_code ignored, unlisted;  // another process may remove files meanwhile
+  const auto is_open = [&](const fs::path& path) {
+    return (fs::status(path, ignored).permissions() & kOfOthers) != fs::perms::none;
+  };
+  const auto close = [&](const fs::path& path) {
+    if (is_open(path)) fs::permissions(path, kOfOthers, fs::perm_options::remove, ignored);
+  };
+
+  close(directory);
+  for (fs::recursive_directory_iterator at(directory, unlisted); !unlisted && at != end(at); at.increment(unlisted)) {
+    if (!at->is_symlink(ignored)) close(at->path());
+  }
+  return !is_open(directory);
+}
 
 }  // namespace breakwater

@@ -188,7 +188,7 @@ std::vector<std::string> save_receipts(const scenario::Verdict& verdict, const s
       std::string name = buyer.booking;
       std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
       if (std::filesystem::exists(dir / (name + ".bwr"))) name += fmt::format(".{}", buyer.command);
-      or_throw(write_new_file(files.emplace_back((dir / (name + ".bwr")).string()), receipt));
+      or_throw(write_new_file(files.emplace_back((dir / (name + ".bwr")).string()), receipt, dir));
     }
   }
   return files;
