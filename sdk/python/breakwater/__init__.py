@@ -6,16 +6,19 @@ print(site.reserve("order-8841", "V1", suite_class="C").suite)
 
 import dataclasses
 import json
+import re
 import time
 import urllib.parse
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from typing import TypeVar
 
-from .errors import Error, Json, NotSent, Refused, Unknown
+from .errors import Error, Json, NotSent, Refused, Stale, Unknown
 from .gateways import BROKEN, Gateways
 
-__all__ = ["Booking", "Client", "Error", "Json", "NotSent", "Refused", "Unknown"]
+__all__ = ["Booking", "Client", "Error", "Json", "NotSent", "Refused", "Stale", "Unknown"]
 
 _ABSENT = ("unknown_booking", "hold_expired")
+_T = TypeVar("_T")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,8 +55,32 @@ def _booking(body: Json, key: str | None = None) -> Booking:
     )
 
 
+def _malformed(detail: str) -> Refused:
+    return Refused(
+        {"type": "about:blank", "title": "Bad Request", "status": 400, "reason": "malformed", "detail": detail}
+    )
+
+
+def _stale(age_s: int, result: object) -> Stale:
+    return Stale(f"no quorum has confirmed the gateway's copy for {age_s} s; run 'breakwater doctor'", age_s, result)
+
+
+def _segment(name: str) -> str:
+    """Refuses what a proxy may remove from a path, because the rest would be another request."""
+    if name in ("", ".", ".."):
+        raise _malformed("a name or an id cannot be empty, '.' or '..'")
+    return urllib.parse.quote(name, safe="")
+
+
+def _id(booking: str | int) -> str:
+    """Does not leave this check to the gateway: a proxy that decodes "a%2F..%2Fb" would name the booking "b"."""
+    if not re.fullmatch(r"[A-Za-z0-9._-]{1,64}", str(booking)):
+        raise _malformed("a booking's id must have 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'")
+    return _segment(str(booking))
+
+
 def _path(booking: str | int) -> str:
-    return "/v1/bookings/" + urllib.parse.quote(str(booking), safe="")
+    return "/v1/bookings/" + _id(booking)
 
 
 def _list(names: str | Sequence[str] | None) -> list[str] | None:
@@ -72,9 +99,12 @@ class Client:
     `idempotency_window_s`; a write times out after at most half of that window. A timeout beyond the real window is
     refused with "deadline_too_far". A bad address or key raises ValueError.
 
-    A booking's id is 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-', or a number. `voyage` is one name or
-    several. Every call may raise Refused or NotSent, and a write also Unknown. The client cannot know whether an
-    earlier call has sent a key that you pass. So such a write raises Unknown whenever the group's answer is missing.
+    A booking's id is 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-', or a number, but not "." or "..". `voyage`
+    is one name or several. Every call may raise Refused or NotSent, and a write also Unknown. The client cannot know
+    whether an earlier call has sent a key that you pass. So such a write raises Unknown whenever the group's answer is
+    missing. A read returns only what a quorum has confirmed in the last five seconds, and otherwise raises Stale.
+
+    Only voyages() and voyage() work without the token.
     """
 
     def __init__(
@@ -112,7 +142,7 @@ class Client:
     ) -> list[Booking]:
         """Takes a suite for each of up to 16 bookings, or for none."""
         body = {
-            "bookings": list(map(str, bookings)),
+            "bookings": list(map(_id, bookings)),
             "voyages": _list(voyage),
             "class": suite_class,
             "suites": _list(suites),
@@ -154,7 +184,7 @@ class Client:
     def booking(self, booking: str | int) -> Booking | None:
         """Returns None if there is no such booking. It may be another client's: see `owner`."""
         try:
-            return _booking(self._read(_path(booking)))
+            return self._read(_path(booking), _booking)
         except Refused as refusal:
             if refusal.reason not in _ABSENT:
                 raise
@@ -162,22 +192,23 @@ class Client:
 
     def voyages(self) -> list[Json]:
         """The open voyages, each with its classes."""
-        return list(self._read("/v1/voyages")["voyages"])
+        return self._read("/v1/voyages", lambda body: list(body["voyages"]))
 
     def voyage(self, name: str) -> Json:
-        """A voyage with its classes and suites."""
-        return self._read("/v1/voyages/" + urllib.parse.quote(name, safe=""))
+        """A voyage with its classes and suites. Without the token, a suite that a booking has lacks "booking"."""
+        return self._read("/v1/voyages/" + _segment(name), lambda body: body)
 
     def receipt(self, booking: str | int) -> bytes:
-        """Signed proof of the present state of one of this client's bookings. It needs the token."""
+        """Signed proof of the present state of one of this client's bookings."""
         return self._gateways.read(_path(booking) + "/receipt", follows_writes=False).data
 
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without
-        `follow`, it ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin
-        from a checkpoint.
+        `follow`, it ends at the present, which includes the caller's own writes. If no gateway knows the present, it
+        raises Stale before the first event, and if it cannot get there, NotSent. Raises Refused with the reason
+        "history_gone" or "restored" if you must begin from a checkpoint.
         """
-        end = None if follow else self._gateways.read("/v1/voyages").slot  # so that it includes the caller's own writes
+        end = None if follow else self._present_slot()
         deadline = time.monotonic() + self._gateways.timeout_s
         while follow or time.monotonic() < deadline:
             stream = self._gateways.read(
@@ -205,6 +236,14 @@ class Client:
             time.sleep(0.2)
         raise NotSent("no gateway is connected to the group")
 
-    def _read(self, path: str) -> Json:
-        body: Json = json.loads(self._gateways.read(path).data)
-        return body
+    def _read(self, path: str, result_of: Callable[[Json], _T]) -> _T:
+        answer = self._gateways.read(path)
+        if answer.age_s is not None:
+            raise _stale(answer.age_s, result_of(json.loads(answer.data)) if answer.status == 200 else None)
+        return result_of(json.loads(answer.data))
+
+    def _present_slot(self) -> int:
+        answer = self._gateways.read("/v1/voyages")
+        if answer.age_s is not None:
+            raise _stale(answer.age_s, None)
+        return answer.slot

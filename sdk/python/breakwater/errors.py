@@ -30,6 +30,19 @@ class NotSent(Error):
     """The call did not reach the group in time. It has done nothing, and never will. Try again with a new key."""
 
 
+class Stale(NotSent):
+    """No gateway has a copy of the bookings that a quorum has confirmed in the last five seconds.
+
+    `result` is what the read would have returned from the newest copy, which is `age_s` seconds old. It is None if that
+    copy lacks the booking or the voyage, and for the feed. Show it as old, and decide nothing by it.
+    """
+
+    def __init__(self, message: str, age_s: int = 0, result: Any = None) -> None:
+        super().__init__(message)
+        self.age_s = age_s
+        self.result = result
+
+
 class Unknown(Error):
     """The write may have happened. To find out, make the same call with this error's `idempotency_key`, within the
     group's idempotency_window. If it had not happened, it happens then. Later, or if the message says call_too_old,

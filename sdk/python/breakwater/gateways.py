@@ -29,6 +29,7 @@ class Answer:
     data: bytes = b""
     problem: Json = dataclasses.field(default_factory=dict)
     is_replayed: bool = False
+    age_s: int | None = None  # how long no quorum has confirmed the gateway's copy, if that is more than a moment
     stream: http.client.HTTPResponse | None = None
 
     @property
@@ -79,9 +80,14 @@ class Gateways:
             raise
 
     def read(self, path: str, *, follows_writes: bool = True, is_stream: bool = False) -> Answer:
-        """Returns the first successful answer to a GET. Raises Refused or NotSent."""
+        """Returns the first successful answer to a GET. Raises Refused or NotSent.
+
+        A stale answer, even a 404, counts only once every gateway has had its turn. The newest one is then returned,
+        and has an `age_s`. A stream never has one.
+        """
         others = len(self._urls) - 1  # how many other gateways may still have the history
-        for turn in self._turns(self.timeout_s):
+        stale: list[Answer] = []
+        for attempts, turn in enumerate(self._turns(self.timeout_s), 1):
             written = self._written
             answer = self._attempt(
                 turn, "GET", path + (f"?after={written}" if follows_writes else ""), is_stream=is_stream
@@ -91,12 +97,18 @@ class Gateways:
                 if ready.status == 200 and ready.slot < written:
                     self._note_write(ready.slot, written)
                     answer = self._attempt(turn, "GET", f"{path}?after={self._written}")
-            if answer.status == 200:
+            if answer.age_s is not None and answer.status in (200, 404):
+                stale.append(answer)
+            elif answer.status == 200:
                 return answer
-            if answer.reason == "history_gone" and others > 0:
+            elif answer.reason == "history_gone" and others > 0:
                 others -= 1
             elif 400 <= answer.status < 500:
                 raise Refused(answer.problem)
+            if stale and attempts >= len(self._urls):
+                break
+        if stale:
+            return max(stale, key=lambda one: one.slot)
         raise NotSent(answer.text)
 
     def _write(self, method: str, path: str, body: Json | None, key: str, was_tried: bool) -> bytes:
@@ -186,7 +198,7 @@ class Gateways:
             connection.close()
             if not slot:
                 return Answer(f"{url.netloc}: status {status}, but not from a gateway", True)
-            problem = json.loads(data) if status >= 400 else {}
+            problem, age = json.loads(data) if status >= 400 else {}, response.getheader("Age")
             # Even a 503 leaves doubt: a proxy may have sent this attempt to another gateway first.
             return Answer(
                 f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}",
@@ -196,6 +208,7 @@ class Gateways:
                 data,
                 problem,
                 response.getheader("Idempotent-Replayed") == "true",
+                int(age or 0) or None,  # a caching proxy may add an Age of 0
             )
         except (*BROKEN, json.JSONDecodeError) as error:
             connection.close()

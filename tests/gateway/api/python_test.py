@@ -46,6 +46,8 @@ try:
     names: list[str] = [site.prolong(booking.id, 90).voyage, *(event["id"] for event in site.changes())]
 except breakwater.Unknown as unknown:
     site.reserve(1, "V1", suite="C-1", idempotency_key=unknown.idempotency_key)
+except breakwater.Stale as stale:
+    print(stale.age_s + 1, stale.result)
 except breakwater.Refused as refusal:
     print(refusal.reason.upper())
 site.confirm(None)  # type: ignore[arg-type]
@@ -83,6 +85,52 @@ class Gateway(http.server.BaseHTTPRequestHandler):
         self.send_header("Breakwater-Slot", "5")
         self.end_headers()
         self.wfile.write(json.dumps({"reason": "behind"} if is_behind else BOOKING).encode())
+
+
+class AgedGateway(http.server.BaseHTTPRequestHandler):
+    """The path begins with the age of its copy, or with 0. An older copy has fewer slots. It has only the booking 1."""
+
+    def do_GET(self):
+        age, _, path = self.path[1:].partition("?")[0].partition("/")
+        slot = 100 - int(age)
+        body = {
+            "v1/bookings/1": BOOKING,
+            "v1/voyages": {"voyages": [{"voyage": "V"}]},
+            "v1/changes": {"type": "heartbeat", "slot": slot, "after": str(slot), "connected": True},
+        }.get(path)
+        self.send_response_only(200 if body else 404)
+        self.send_header("Breakwater-Slot", str(slot))
+        if age != "0":
+            self.send_header("Age", age)
+        self.end_headers()
+        self.wfile.write(json.dumps(body or {"reason": "unknown_booking", "detail": ""}).encode() + b"\n")
+
+
+class StaleReads(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), AgedGateway))
+        threading.Thread(target=self.server.serve_forever, args=[0.01]).start()
+        self.addCleanup(self.server.shutdown)
+
+    def site(self, *ages):
+        return breakwater.Client(*(f"http://127.0.0.1:{self.server.server_port}/{age}" for age in ages))
+
+    def test_a_stale_read_raises_with_the_newest_result(self):
+        for read, result in (
+            (lambda site: site.booking(1), self.site(0).booking(1)),
+            (lambda site: site.booking(2), None),
+            (lambda site: site.voyages(), [{"voyage": "V"}]),
+            (lambda site: site.voyage("W"), None),
+            (lambda site: list(site.changes(follow=False)), None),
+        ):
+            with self.assertRaises(breakwater.Stale) as caught:
+                read(self.site(30, 8, 20))
+            self.assertEqual((caught.exception.age_s, caught.exception.result), (8, result))
+
+    def test_a_gateway_with_a_confirmed_copy_answers_in_its_place(self):
+        self.assertEqual(self.site(30, 0).booking(1).suite, "C-1")
+        self.assertIsNone(self.site(30, 0).booking(2))
+        self.assertEqual(list(self.site(30, 0).changes(follow=False)), [])
 
 
 class Python(unittest.TestCase):
