@@ -31,8 +31,8 @@ Monitoring::Monitoring(HttpServer& server, ClusterDir cluster, BookingApi* booki
 
 std::vector<Route> Monitoring::all_routes() {
   std::vector<Route> routes = booking_api_ != nullptr ? booking_api_->routes() : std::vector<Route>();
-  routes.push_back({"GET", "/metrics", [this](const RouteCall& call) { get_metrics(call); }});
-  routes.push_back({"GET", "/readyz", [this](const RouteCall& call) { get_readiness(call); }});
+  routes.push_back({"GET", "/metrics", [this](const RouteCall& call) { get_metrics(call); }, Access::anyone});
+  routes.push_back({"GET", "/readyz", [this](const RouteCall& call) { get_readiness(call); }, Access::anyone});
   return routes;
 }
 

@@ -46,7 +46,7 @@ bool is_foreign(const HttpRequest& request) {
 HttpResponse page_of(const RouteContext& site, bool has_token) {
   Json settings = {{"run", site.event_buffer.run()}, {"live", site.is_live}};
   if (site.plugin == nullptr) return page_response(dashboard_page(serialize(settings)));
-  if (has_token) settings["token"] = site.plugin->token();
+  if (has_token) settings["token"] = site.auth.dashboard_token;
   return page_response(site.plugin->page(std::move(settings)));
 }
 
@@ -57,7 +57,8 @@ Route page_route(const RouteContext& site) {
           [for_all = page_of(site, false),
            for_direct = page_of(site, site.auth.trusts_direct_calls && site.names.empty())](const RouteCall& call) {
             call.respond(is_forwarded(call.request) || call.request.is_http_1_0 ? for_all : for_direct);
-          }};
+          },
+          Access::anyone};
 }
 
 HttpResponse events_for(const HttpRequest& request, const RouteContext& site) {
@@ -77,10 +78,15 @@ HttpResponse events_for(const HttpRequest& request, const RouteContext& site) {
 std::vector<Route> routes_of(const RouteContext& site) {
   std::vector<Route> routes = site.more_routes;
   routes.push_back(page_route(site));
-  routes.push_back({"GET", "/healthz", [](const RouteCall& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back(
-      {"GET", "/dashboard/events", [site](const RouteCall& call) { call.respond(events_for(call.request, site)); }});
+      {"GET", "/healthz", [](const RouteCall& call) { call.respond({200, "text/plain", "alive\n"}); }, Access::anyone});
+  routes.push_back({"GET", "/dashboard/events",
+                    [site](const RouteCall& call) { call.respond(events_for(call.request, site)); },
+                    Access::either_token});
   if (site.plugin != nullptr) routes.push_back(site.plugin->route());
+
+  for (Route& route : routes)
+    route.handler = [auth = site.auth, open = route](const RouteCall& call) { auth.serve(open, call); };
   return routes;
 }
 
@@ -104,7 +110,7 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 }  // namespace
 
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
-  return guarded_routes(server, routes_of(site), site.names, site.auth.token);
+  return guarded_routes(server, routes_of(site), site.names, site.auth.gateway_token);
 }
 
 HttpResponse page_response(std::string html) {

@@ -15,13 +15,14 @@ struct RouteContext {
   bool is_live;                 // false for a recording
   DashboardPlugin* plugin;      // null without the lab
   std::set<std::string> names;  // callers may use these host names, "localhost" and any address
-  WriteAuth auth;
+  Auth auth;
   std::vector<Route> more_routes = {};
 };
+// Serves each route only to the callers that have its Route::access.
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site);
 
 // Serves the routes, but not to the pages of other origins. A request's Host must be one of `names`, "localhost" or an
-// IP address, unless the request carries `token`.
+// IP address, unless the request carries `token`. It leaves Route::access to the routes' handlers.
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
                                    std::string token);
 

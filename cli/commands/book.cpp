@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "booking/command_kind.hpp"
+#include "booking/new_names.hpp"
 #include "cli/booking_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
@@ -155,6 +156,7 @@ void add_kind(Subcommand parent, const SendCommand& send) {
     }
     read_fields(*c);
     check_alternatives(*c);
+    if (booking::makes_dot_name(*c)) throw UserError(booking::kDotNameRefusal);
     return send(*c);
   });
 }

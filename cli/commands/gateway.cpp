@@ -14,10 +14,12 @@
 #include "gateway/dashboard/status_poller.hpp"
 #include "gateway/monitoring.hpp"
 #include "gateway/routes.hpp"
+#include "gateway/token_files.hpp"
 #include "lab/plugins.hpp"
 #include "node/monitoring/log_queue.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
+#include "store/files/file_modes.hpp"
 
 namespace breakwater::cli {
 
@@ -33,40 +35,50 @@ struct GatewayArguments {
   std::optional<gateway::CertificateMonitor> certificate;  // loaded from --tls-cert and --tls-key
 };
 
-// Tells the user where the gateway listens, and how to write through it.
+struct TokenFiles {
+  std::string gateway, dashboard;  // empty if there is no such file
+};
+
+// Tells the user where the gateway listens, and which tokens it needs. Output that is no terminal may go to a log that
+// others read, so it has the dashboard's token only under fault injection, which is for experiments.
 CommandResult site_result(std::string address, bool uses_tls, const gateway::RouteContext& site,
-                          gateway::BookingApi* booking_api, const std::string& token_file) {
+                          gateway::BookingApi* booking_api, const TokenFiles& files) {
   if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse 0.0.0.0
   const std::string url = (uses_tls ? "https://" : "http://") + address;
-  const bool injects_faults = site.plugin != nullptr;
-  const std::string dashboard = url + (injects_faults ? "/#token=" + site.plugin->token() : "/");
+  const bool shows_token = site.plugin != nullptr || ::isatty(STDOUT_FILENO) != 0;
+  const std::string dashboard = url + (shows_token ? "/#token=" + site.auth.dashboard_token : "/");
 
   Lines text("the dashboard is at {}", dashboard);
+  if (!shows_token && !site.auth.trusts_direct_calls) {
+    if (files.dashboard.empty()) text.add("no file can hold the dashboard's token; set TMPDIR to a writable place");
+    else text.add("to open it, add #token=TOKEN to that address, with the token in {}", files.dashboard);
+  }
   if (site.is_live) text.add("also serving {}/metrics, /readyz and /healthz", url);
-  if (booking_api != nullptr && booking_api->read_replica() != nullptr)
-    text.add("bookings are at {}/v1; /openapi.json describes them", url);
-  const bool takes_writes = booking_api != nullptr && booking_api->takes_writes();
-  if (takes_writes && site.auth.trusts_direct_calls)
-    text.add("anyone on this machine may write without a token; do not put a proxy in front of this gateway");
-  else if (takes_writes && !token_file.empty())
-    text.add("to write, send 'Authorization: Bearer TOKEN' with the token in {}", token_file);
+  const bool serves_bookings = booking_api != nullptr && booking_api->read_replica() != nullptr;
+  if (serves_bookings) text.add("bookings are at {}/v1; /openapi.json describes them", url);
+  const char* const verbs = serves_bookings && booking_api->takes_writes() ? "read and write" : "read";
+  if (site.auth.trusts_direct_calls)
+    text.add("anyone on this machine may {} without a token; do not put a proxy in front of this gateway", verbs);
+  else if (serves_bookings)
+    text.add("to {} them, send 'Authorization: Bearer TOKEN' with the token in {}", verbs, files.gateway);
 
   return {{{"url", url},
            {"board", dashboard},
-           {"token", injects_faults ? Json(site.plugin->token()) : Json(nullptr)},
-           {"token_file", or_null(token_file)}},
+           {"token", shows_token ? Json(site.auth.dashboard_token) : Json(nullptr)},
+           {"token_file", or_null(files.gateway)},
+           {"dashboard_token_file", or_null(files.dashboard)}},
           text};
 }
 
 int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
-               const gateway::RouteContext& site, gateway::BookingApi* booking_api = nullptr,
-               const std::string& token_file = "") {
+               const gateway::RouteContext& site, const TokenFiles& token_files,
+               gateway::BookingApi* booking_api = nullptr) {
   catch_interrupts();
   if (a.certificate) {
     server.use_tls(a.certificate->certificate());
     a.certificate->tick();
   }
-  options.printer().print(site_result(server.address(), a.certificate.has_value(), site, booking_api, token_file));
+  options.printer().print(site_result(server.address(), a.certificate.has_value(), site, booking_api, token_files));
   notify_systemd("READY=1\nSTATUS=serving");
 
   const auto should_stop = [&] {
@@ -94,15 +106,16 @@ void expect_files_for(const ClusterDir& cluster) {
     throw user_error("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed);
 }
 
-// Returns whether local callers may write without the token. BREAKWATER_NO_AUTH may have been set for another gateway,
+// Returns whether local callers need no token. BREAKWATER_NO_AUTH may have been set for another gateway,
 // so it is ignored if --token-file or a public --listen address shows that this one needs the token.
 bool trusts_direct_calls(const GatewayArguments& a, const gateway::HttpServer& server) {
   if (a.no_auth && !server.is_on_loopback())
-    throw user_error("--no-auth would let anyone write to {}; drop it, or listen on 127.0.0.1", a.listen);
+    throw user_error("--no-auth would let anyone read and write bookings at {}; drop it, or listen on 127.0.0.1",
+                     a.listen);
   const char* const variable = std::getenv("BREAKWATER_NO_AUTH");
   if (a.no_auth || variable == nullptr || std::string_view(variable) != "1") return a.no_auth;
   if (server.is_on_loopback() && a.token_file.empty()) return true;
-  warn("writes need the token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file");
+  warn("callers need a token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file");
   return false;
 }
 
@@ -126,12 +139,15 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   expect_files_for(cluster);
 
   gateway::HttpServer server(a.listen, own_files(cluster));
-  gateway::WriteAuth auth{.token = "", .trusts_direct_calls = trusts_direct_calls(a, server)};
+  // Under fault injection, the dashboard's token goes into logs, so it must not outlive the process.
+  gateway::DashboardToken dashboard_token;
+  if (!kHasLab || !cluster.config.fault_injection) dashboard_token.keep_in_file(cluster.dir);
+  gateway::Auth auth{"", dashboard_token.text(), trusts_direct_calls(a, server)};
   const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
-  if (!token_file.empty()) auth.token = gateway::token_from(token_file);
+  if (!token_file.empty()) auth.gateway_token = gateway::token_from(token_file);
   std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
-    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, auth,
+    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client,
                                                              options.timeout_or(10), options.timeout_or(2)});
   }
 
@@ -146,13 +162,14 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   if (a.certificate) a.certificate->record_in(cluster.dir);
   return serve_site(options, a, server,
                     {event_buffer, true, plugin.get(), {a.names.begin(), a.names.end()}, auth, monitoring.routes()},
-                    booking_api ? &*booking_api : nullptr, token_file);
+                    {token_file, dashboard_token.file().string()}, booking_api ? &*booking_api : nullptr);
 }
 
 int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway::EventBuffer& event_buffer) {
   std::error_code none;
   if (std::filesystem::equivalent(a.play, a.page, none))
     throw UserError("--save would overwrite the recording; name another file");
+  create_private_file(a.page);
   write_whole_file(a.page, gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all()));
   options.printer().print({{{"page", a.page}}, Lines("open {} in a browser; it needs no other file", a.page)});
   return kDone;
@@ -175,7 +192,11 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (!a.page.empty()) return export_page(options, a, event_buffer);
   queue_stderr();
   gateway::HttpServer server(a.listen);
-  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, {}});
+  gateway::DashboardToken dashboard_token;  // a recording may be of a real group's log
+  dashboard_token.keep_in_file(std::nullopt);
+  const gateway::Auth auth{"", dashboard_token.text(), trusts_direct_calls(a, server)};
+  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, auth},
+                    {"", dashboard_token.file().string()});
 }
 
 }  // namespace
@@ -188,10 +209,10 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       command.add_option("--listen", a->listen, "HOST:PORT to listen on; port 0 chooses a free port").show_default();
   const Option name =
       command.add_repeatable("--name", a->names, "a host name under which callers may reach the gateway");
-  const Option no_auth =
-      command.add_flag("--no-auth", a->no_auth,
-                       "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
-                       "BREAKWATER_NO_AUTH=1 does the same");
+  const Option no_auth = command.add_flag(
+      "--no-auth", a->no_auth,
+      "on loopback, let callers read and write without a token, unless a proxy says that it forwarded them; "
+      "BREAKWATER_NO_AUTH=1 does the same");
   const Option tls_cert = command.add_option(
       "--tls-cert", a->tls_cert, "serve HTTPS with this PEM certificate chain; it is read again when it changes");
   const Option tls_key = command.add_option("--tls-key", a->tls_key, "the certificate's PEM key").needs(tls_cert);
@@ -222,10 +243,10 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
                    "machine, or else an operator)");
   add_for_bookings("--operator", a->operator_client,
                    "the operator whose key lets callers open and close voyages and suites");
-  add_for_bookings(
-      "--token-file", a->token_file,
-      "writes and receipts need the token in this file; a missing file is created (default: gateway-token in the "
-      "cluster directory)");
+  add_for_bookings("--token-file", a->token_file,
+                   "callers need the token in this private file to read and write bookings; a missing file is created "
+                   "(default: gateway-token in the "
+                   "cluster directory)");
   command.runs([&options, a] { return run_gateway(options, *a); });
 }
 

@@ -8,7 +8,6 @@
 
 #include "admin/health/health_check.hpp"
 #include "admin/interrupts.hpp"
-#include "admin/stores/proof_file.hpp"
 #include "gateway/api/reads.hpp"
 #include "gateway/api/responses.hpp"
 #include "gateway/dashboard/page.hpp"
@@ -26,15 +25,32 @@ std::string default_writer(const ClusterDir& cluster) {
 }
 
 // Serves the page that checks receipts. It trusts the configurations that this cluster knows, and verifies later ones.
-HttpResponse receipt_response(const ClusterDir& known) {
+HttpResponse receipt_response(const ClusterDir& known, bool names_clients) {
   try {
     return {200,
             "text/html; charset=utf-8",
-            receipt_page(open_again(known).config),
+            receipt_page(open_again(known).config, names_clients),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
   } catch (const std::runtime_error&) {  // UserError or filesystem_error
     return unavailable("cluster", "the gateway cannot read its cluster directory");
   }
+}
+
+// Reading cluster.toml takes milliseconds, so each form of the page is made at most once a second.
+Route receipt_page_route(const ClusterDir& known) {
+  struct CachedPage {
+    HttpResponse response;
+    std::chrono::steady_clock::time_point until;
+  };
+  const auto serve = [known, with_names = CachedPage(), without_names = CachedPage()](const RouteCall& call) mutable {
+    CachedPage& page = call.may_see_names ? with_names : without_names;
+    if (std::chrono::steady_clock::now() > page.until) {
+      page.response = receipt_response(known, call.may_see_names);
+      page.until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+    }
+    call.respond(page.response);
+  };
+  return {"GET", "/receipt", serve, Access::anyone};
 }
 
 }  // namespace
@@ -66,19 +82,12 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
   if (read_replica_) read_replica_->start(std::bind_front(&BookingApi::on_execute, this));
-  routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
+  routes_.push_back({"GET", "/openapi.json",
+                     [](const RouteCall& call) {
                        call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
-                     }});
-  // Reading cluster.toml takes milliseconds, so the page is made at most once a second.
-  routes_.push_back({"GET", "/receipt",
-                     [known = options.cluster, page = HttpResponse(),
-                      until = std::chrono::steady_clock::time_point()](const RouteCall& call) mutable {
-                       if (std::chrono::steady_clock::now() > until) {
-                         page = receipt_response(known);
-                         until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-                       }
-                       call.respond(page);
-                     }});
+                     },
+                     Access::anyone});
+  routes_.push_back(receipt_page_route(options.cluster));
 }
 
 void BookingApi::open_clients(HttpServer& server, const Options& options) {
@@ -96,10 +105,10 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
       throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
                                   options.operator_client));
   }
-  std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
-                                  operator_client_ ? &*operator_client_ : nullptr, options.operator_client,
-                                  options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
-                    std::back_inserter(routes_));
+  std::ranges::move(
+      write_routes({server, *read_replica_, *writer_, *receipt_client_, operator_client_ ? &*operator_client_ : nullptr,
+                    options.operator_client, cluster.config.client_named(writer)->first, writer, monitor_}),
+      std::back_inserter(routes_));
 }
 
 // Tells the clients of their executed requests: the learner knows outcomes one message delay before the replies come.
@@ -168,25 +177,9 @@ void BookingApi::close_routes(const std::vector<std::string>& methods, const std
   log_to_stderr(why);
   const auto refuse = [refusal = refusal_](const RouteCall& call) { call.respond(refusal); };
   for (const std::string& method : methods) {
-    for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"}) routes_.push_back({method, pattern, refuse});
+    for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"})
+      routes_.push_back({method, pattern, refuse, Access::anyone});
   }
-}
-
-std::string token_from(const std::filesystem::path& file) {
-  constexpr std::size_t kMinBytes = 16, kMaxBytes = 1024;
-  if (!std::filesystem::exists(file)) {
-    const auto written =
-        write_new_file(file, as_bytes(to_hex(random_bytes(16)) + "\n"), std::filesystem::absolute(file).parent_path());
-    if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // it may exist by now
-  }
-  const auto bytes = read_proof_file(file, kMaxBytes);
-  if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));
-  std::string token(as_text(*bytes));
-  token.erase(token.find_last_not_of(" \r\n") + 1);
-  if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
-    throw UserError(file.string() +
-                    ": a token is one word of at least 16 characters; remove the file to get a new one");
-  return token;
 }
 
 }  // namespace breakwater::gateway

@@ -14,7 +14,6 @@ class BookingApi {
     ClusterDir cluster;
     std::string writer, reader;  // the names of the clients that book and read; empty: any whose key is on this machine
     std::string operator_client;  // if empty, voyages cannot be opened or closed
-    WriteAuth auth;
     std::chrono::milliseconds timeout, probe_timeout;
   };
   // Create it before any other thread. Throws UserError for a client that was named and cannot be used.
@@ -53,8 +52,5 @@ class BookingApi {
   std::vector<Route> routes_;
   HttpResponse refusal_;
 };
-
-// Returns the token in `file`. A missing file is made, with a new token that only its owner may read. Throws UserError.
-std::string token_from(const std::filesystem::path& file);
 
 }  // namespace breakwater::gateway

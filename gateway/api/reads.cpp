@@ -33,15 +33,16 @@ void query_when_fresh(ReadReplica& read_replica, const RouteCall& call, Query qu
 class VoyageListCache {
  public:
   // Returns the JSON of the voyage `name`, or of all voyages if `name` is empty.
-  HttpResponse of(const std::string& name, const booking::BookingMachine& machine, feed::EventId end) {
+  HttpResponse of(const std::string& name, bool names_bookings, const booking::BookingMachine& machine,
+                  feed::EventId end) {
     const std::uint64_t slot = end.slot;
     if (std::exchange(cached_for_, end) != end) cache_.clear();
-    const auto cached = cache_.find(name);
+    const auto cached = cache_.find({name, names_bookings});
     if (cached != cache_.end() && !cached->second->bytes.empty())
       return SharedBodies::response(kType, cached->second, slot);
-    HttpResponse response = name.empty() ? all(machine, slot) : one(name, machine, slot);
+    HttpResponse response = name.empty() ? all(machine, slot) : one(name, names_bookings, machine, slot);
     if (response.status != 200) return response;
-    return SharedBodies::response(kType, cache_[name] = texts_.add(std::move(response.body)), slot);
+    return SharedBodies::response(kType, cache_[{name, names_bookings}] = texts_.add(std::move(response.body)), slot);
   }
 
  private:
@@ -53,16 +54,17 @@ class VoyageListCache {
       feed::add_item(voyages, voyage_json(machine.inventory().voyage(at)));
     return object_response(feed::JsonObject().raw("voyages", voyages + "]").close(), slot);
   }
-  static HttpResponse one(const std::string& name, const booking::BookingMachine& machine, std::uint64_t slot) {
+  static HttpResponse one(const std::string& name, bool names_bookings, const booking::BookingMachine& machine,
+                          std::uint64_t slot) {
     const booking::Result shown =
         booking::show_all_pages({name, {}, {}}, [&](const booking::Show& page) { return machine.show(page); }).value();
     const auto* const suites = std::get_if<booking::VoyageView>(&shown.view);
     if (suites == nullptr) return not_found_response(shown.reason, slot);
-    return object_response(voyage_json(*machine.inventory().find_voyage(name), suites), slot);
+    return object_response(voyage_json(*machine.inventory().find_voyage(name), suites, names_bookings), slot);
   }
 
   feed::EventId cached_for_;  // unlike a slot, it also tells histories apart
-  std::map<std::string, std::shared_ptr<SharedBodies::Text>> cache_;
+  std::map<std::pair<std::string, bool>, std::shared_ptr<SharedBodies::Text>> cache_;  // by the arguments of of()
   SharedBodies texts_;  // keeps earlier slots' texts while callers still read them
 };
 
@@ -86,12 +88,15 @@ std::uint64_t slot_to_await(const RouteCall& call) {
 std::vector<Route> read_routes(ReadReplica& read_replica) {
   const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const RouteCall& call) {
     const std::string name = call.words.empty() ? "" : call.words[0];
-    query_when_fresh(read_replica, call, [&read_replica, lists, name](const auto& machine, std::uint64_t slot) {
-      return lists->of(name, machine, read_replica.progress().ids.end_of(slot));
-    });
+    const bool names_bookings = !name.empty() && call.may_see_names;
+    query_when_fresh(read_replica, call,
+                     [&read_replica, lists, name, names_bookings](const auto& machine, std::uint64_t slot) {
+                       return lists->of(name, names_bookings, machine, read_replica.progress().ids.end_of(slot));
+                     });
   };
   return {read_route("/v1/bookings/*", {"after"}, std::bind_front(get_booking, std::ref(read_replica))),
-          read_route("/v1/voyages", {"after"}, get_list), read_route("/v1/voyages/*", {"after"}, get_list)};
+          read_route("/v1/voyages", {"after"}, get_list, Access::anyone),
+          read_route("/v1/voyages/*", {"after"}, get_list, Access::anyone)};
 }
 
 }  // namespace breakwater::gateway

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "booking/new_names.hpp"
 #include "gateway/http/body.hpp"
 
 namespace breakwater::gateway {
@@ -86,6 +87,8 @@ HttpServer::Respond with_preconditions(const HttpRequest& request, const HttpSer
 Route refusing_bad_requests(Route route) {
   route.handler = [handler = std::move(route.handler)](const RouteCall& call) {
     try {
+      if (std::ranges::any_of(call.words, booking::is_dot_segment))
+        throw BadRequest("a path cannot hold '.' or '..'; if something has that name already, use 'breakwater book'");
       handler(call);
     } catch (const BadRequest& mistake) {
       call.respond(problem(400, "malformed", mistake.what()));
@@ -132,13 +135,13 @@ Route write_route(std::string method, std::string pattern, std::function<void(co
 }
 
 Route read_route(std::string pattern, std::vector<std::string> parameters,
-                 std::function<void(const RouteCall&)> handler) {
+                 std::function<void(const RouteCall&)> handler, Access access) {
   const auto checked = [parameters = std::move(parameters), handler = std::move(handler)](const RouteCall& call) {
     check_query(call.request.query, parameters);
     if (!call.request.body.empty()) throw BadRequest("a read takes no body");
-    handler({call.request, call.words, with_preconditions(call.request, call.respond)});
+    handler({call.request, call.words, with_preconditions(call.request, call.respond), call.may_see_names});
   };
-  return refusing_bad_requests({"GET", std::move(pattern), checked});
+  return refusing_bad_requests({"GET", std::move(pattern), checked, access});
 }
 
 }  // namespace breakwater::gateway

@@ -77,10 +77,11 @@ std::string booking_json(const booking::BookingView& view, std::string_view stat
   return out.close();
 }
 
-std::string suite_json(const booking::SuiteView& suite) {
+std::string suite_json(const booking::SuiteView& suite, bool names_booking) {
   feed::JsonObject out;
   out.text("suite", suite.suite).text("class", suite.suite_class).text("state", name_of(suite.state));
-  return out.text_or_null("booking", suite.booking.value_or("")).close();
+  if (names_booking || !suite.booking) out.text_or_null("booking", suite.booking.value_or(""));
+  return out.close();
 }
 
 // Returns nothing if the result describes no booking and no inventory.
@@ -98,7 +99,8 @@ std::optional<std::string> result_json(const booking::Result& result, std::strin
       feed::add_item(list, booking_json(one, name_of(one.state), owner));
     return out.raw("bookings", list + "]").close();
   }
-  if (const auto* voyage = std::get_if<booking::VoyageView>(&result.view)) return suite_json(voyage->suites.at(0));
+  if (const auto* voyage = std::get_if<booking::VoyageView>(&result.view))
+    return suite_json(voyage->suites.at(0), true);
   if (const auto* open = std::get_if<booking::OpenView>(&result.view))
     return out.text("voyage", open->voyage).text("class", open->suite_class).number("suites", open->suites).close();
   if (const auto* closed = std::get_if<booking::ClosedView>(&result.view))
@@ -121,7 +123,7 @@ void add_split_stay(Json& object, const booking::Result& result) {
   object["fewest_changes"] = split->is_fewest;
 }
 
-std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites) {
+std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites, bool names_bookings) {
   std::string classes = "[", lines = "[";
   for (const auto& [name, position] : voyage.classes()) {
     const booking::SuiteClass& all = voyage.suite_class(position);
@@ -132,7 +134,7 @@ std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView
   feed::JsonObject out;
   out.text("voyage", voyage.name()).raw("classes", classes + "]");
   if (suites == nullptr) return out.close();
-  for (const booking::SuiteView& suite : suites->suites) feed::add_item(lines, suite_json(suite));
+  for (const booking::SuiteView& suite : suites->suites) feed::add_item(lines, suite_json(suite, names_bookings));
   return out.raw("suites", lines + "]").close();
 }
 

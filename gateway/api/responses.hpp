@@ -9,8 +9,10 @@ namespace breakwater::gateway {
 
 // Adds the members "split" and "fewest_changes", if the refusal offers a stay with changes of suite.
 void add_split_stay(Json& object, const booking::Result& result);
-// The JSON of a voyage. With `suites`, it lists them all.
-std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
+// The JSON of a voyage. With `suites`, it lists them all. Unless `names_bookings`, a suite that a booking has lacks the
+// member "booking", because null would say that no booking has it.
+std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr,
+                        bool names_bookings = false);
 // Adds the member "slot" to a JSON object.
 HttpResponse object_response(std::string object, std::uint64_t slot);
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "booking/new_names.hpp"
 #include "booking/results.hpp"
 #include "crypto/hash/digest.hpp"
 #include "gateway/api/reads.hpp"
@@ -101,9 +102,13 @@ booking::Command post_suite(const RouteCall& call) {
   return Command{checked_name(call.words[0], "a voyage"), checked_name(call.words[1], "a suite")};
 }
 
+// This cannot be undone, and the path alone is no proof of intent: a caller's library makes this very path of
+// /v1/voyages/V/suites/../close. So the body must name the voyage too.
 booking::Command post_close_voyage(const RouteCall& call) {
-  expect_no_body(call);
-  return booking::CloseVoyage{checked_name(call.words[0], "a voyage")};
+  const std::string voyage = checked_name(call.words[0], "a voyage");
+  if (Body(call.request.body, {"voyage"}).name("voyage") != voyage)
+    throw BadRequest(R"(this closes a whole voyage for good; to do that, name it in the body too: {"voyage":"NAME"})");
+  return booking::CloseVoyage{voyage};
 }
 
 // --- Sending
@@ -135,6 +140,7 @@ class WriteHandler {
           problem(403, "not_permitted", "only a gateway with --operator NAME may open and close voyages and suites"));
     }
     Write write{command_of(call), identity_of(call.request), &context_.writer, sender != Sender::desk, call.respond};
+    if (booking::makes_dot_name(write.command)) throw BadRequest(booking::kDotNameRefusal);
     if (context_.server.reserve_connection()) return send(std::move(write));
     write.outcome = WriteOutcome::not_sent;
     finish(write, overloaded_response());
@@ -143,7 +149,6 @@ class WriteHandler {
   // Fetches a receipt with a request of its own, because a receipt shows its whole request, and must not show other
   // customers' commands. That costs a slot, like a write.
   void get_receipt(const RouteCall& call) const {
-    if (!context_.auth.admits(call)) return;
     const auto fetch = [this, id = checked_id(call.words[0]), respond = call.respond] {
       context_.receipt_client.send({booking::encode(booking::Show{{}, {}, id})},
                                    [id, respond, desk = context_.writer_id](const Client::Answer& answer) {
@@ -289,12 +294,7 @@ std::vector<Route> write_routes(const WriteContext& context) {
   const auto handler = std::make_shared<const WriteHandler>(context);
   const auto write = [&](const char* method, const char* pattern, booking::Command (*command_of)(const RouteCall&),
                          Sender sender = Sender::desk) {
-    Route route =
-        write_route(method, pattern, [=](const RouteCall& call) { handler->begin(call, command_of, sender); });
-    route.handler = [auth = context.auth, admitted = std::move(route.handler)](const RouteCall& call) {
-      if (auth.admits(call)) admitted(call);
-    };
-    return route;
+    return write_route(method, pattern, [=](const RouteCall& call) { handler->begin(call, command_of, sender); });
   };
   return {write("PUT", "/v1/bookings/*", put_booking),
           write("DELETE", "/v1/bookings/*", delete_booking, Sender::desk_or_operator),
@@ -306,7 +306,8 @@ std::vector<Route> write_routes(const WriteContext& context) {
           write("POST", "/v1/voyages/*/suites/*/close", post_suite<booking::CloseSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/suites/*/reopen", post_suite<booking::ReopenSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/close", post_close_voyage, Sender::operator_only),
-          read_route("/v1/bookings/*/receipt", {"after"}, std::bind_front(&WriteHandler::get_receipt, handler))};
+          read_route("/v1/bookings/*/receipt", {"after"}, std::bind_front(&WriteHandler::get_receipt, handler),
+                     Access::gateway_token)};
 }
 
 }  // namespace breakwater::gateway

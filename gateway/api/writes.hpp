@@ -17,7 +17,6 @@ struct WriteContext {
   Client& receipt_client;   // the same identity as `writer`, but it asks for receipts
   Client* operator_client;  // null unless this gateway may open and close voyages and suites
   std::string operator_name;
-  WriteAuth auth;
   ClientId writer_id;
   std::string writer_name;
   WriteMonitor& monitor;

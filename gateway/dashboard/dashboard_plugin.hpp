@@ -15,9 +15,8 @@ class DashboardPlugin {
 
   // The dashboard's page with the buttons. `settings` are those of dashboard_page().
   virtual std::string page(Json settings) const = 0;
-  // The route that the buttons call. It admits only callers that have token().
+  // The route that the buttons call.
   virtual Route route() = 0;
-  virtual const std::string& token() const = 0;
   // True while the action of a button is under way.
   virtual bool is_busy() const = 0;
   // Called after each poll of the group, as long as somebody looks at the dashboard.

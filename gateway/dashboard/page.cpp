@@ -95,11 +95,11 @@ std::string dashboard_page(const std::string& settings, const std::string& event
   return render_page("index.html", settings, events, {});
 }
 
-std::string receipt_page(const ClusterConfig& cluster) {
+std::string receipt_page(const ClusterConfig& cluster, bool names_clients) {
   const Chain trusted = cluster.chain();
   Json desks = Json::object();
   for (const auto& [id, client] : cluster.clients) {
-    if (client.role == ClientRole::writer || client.role == ClientRole::coordinator)
+    if (names_clients && (client.role == ClientRole::writer || client.role == ClientRole::coordinator))
       desks[std::to_string(id.value)] = client.name;
   }
   Json configurations = Json::array();

@@ -21,7 +21,8 @@ std::string dashboard_page(const std::string& settings, const std::string& event
 // imports. In it, {{settings}} and {{events}} stand for those arguments, and {{NAME}} for the file NAME, if it exists.
 std::string render_page(std::string_view html, const std::string& settings, const std::string& events, WebFiles files);
 
-// Returns gateway/web/receipt.html, filled with the replicas' public keys and the names of the clients that may book.
-std::string receipt_page(const ClusterConfig& cluster);
+// Returns gateway/web/receipt.html, filled with the replicas' public keys. With `names_clients`, it also has the names
+// of the clients that may book. Without them, it gives a booking's owner as a number.
+std::string receipt_page(const ClusterConfig& cluster, bool names_clients);
 
 }  // namespace breakwater::gateway

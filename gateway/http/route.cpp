@@ -1,11 +1,12 @@
 #include "gateway/http/route.hpp"
 
+#include <openssl/crypto.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <ranges>
-
-#include "crypto/hash/digest.hpp"
+#include <utility>
 
 namespace breakwater::gateway {
 
@@ -22,6 +23,22 @@ std::string percent_decoded(std::string_view text) {
     if (is_escape) text.remove_prefix(2);
   }
   return out;
+}
+
+HttpResponse no_token_response(const std::string& advice) {
+  HttpResponse refusal = problem(401, "no_token", advice);
+  refusal.headers["WWW-Authenticate"] = "Bearer";
+  return refusal;
+}
+
+const char* advice_for(Access access, bool trusts_direct_calls) {
+  if (access == Access::dashboard_token)
+    return "load the address that the gateway printed when it started, with its #token";
+  if (trusts_direct_calls)
+    return "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN";
+  if (access == Access::either_token)
+    return "send the gateway's token or the dashboard's token, as Authorization: Bearer TOKEN";
+  return "send the token from the gateway's token file, as Authorization: Bearer TOKEN";
 }
 
 }  // namespace
@@ -61,19 +78,20 @@ bool accepts(const HttpRequest& request, std::string_view type) {
   });
 }
 
-// Compares digests, so that the time of the comparison tells an attacker nothing about the token.
+// The time of the comparison tells an attacker nothing about the token but its length.
 bool carries_token(const HttpRequest& request, const std::string& token) {
-  const std::string field = request.header("authorization").value_or("");
+  const auto header = request.headers.find("authorization");
+  if (header == request.headers.end()) return false;
+  const std::string_view field = header->second;
   const std::size_t space = field.find(' '), start = field.find_first_not_of(' ', space);
-  return start != std::string::npos && to_lower(field.substr(0, space)) == "bearer" &&
-         hash("token", as_bytes(std::string_view(field).substr(start))) == hash("token", as_bytes(token));
+  if (start == std::string_view::npos || to_lower(field.substr(0, space)) != "bearer") return false;
+  const std::string_view given = field.substr(start);
+  return given.size() == token.size() && CRYPTO_memcmp(given.data(), token.data(), token.size()) == 0;
 }
 
 bool require_token(const RouteCall& call, const std::string& token, const std::string& advice) {
   if (carries_token(call.request, token)) return true;
-  HttpResponse refusal = problem(401, "no_token", advice);
-  refusal.headers["WWW-Authenticate"] = "Bearer";
-  call.respond(refusal);
+  call.respond(no_token_response(advice));
   return false;
 }
 
@@ -86,13 +104,24 @@ bool is_forwarded(const HttpRequest& request) {
   });
 }
 
-bool WriteAuth::admits(const RouteCall& call) const {
-  if (!trusts_direct_calls)
-    return require_token(call, token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN");
-  return !is_forwarded(call.request) ||
-         require_token(
-             call, token,
-             "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN");
+bool Auth::grants(Access access, const HttpRequest& request) const {
+  switch (access) {
+    case Access::gateway_token:
+      return carries_token(request, gateway_token) || (trusts_direct_calls && !is_forwarded(request));
+    case Access::either_token:
+      return carries_token(request, gateway_token) || carries_token(request, dashboard_token) ||
+             (trusts_direct_calls && !is_forwarded(request));
+    case Access::dashboard_token: return carries_token(request, dashboard_token);
+    case Access::anyone: return true;
+  }
+  std::unreachable();
+}
+
+void Auth::serve(const Route& route, RouteCall call) const {
+  if (!grants(route.access, call.request))
+    return call.respond(no_token_response(advice_for(route.access, trusts_direct_calls)));
+  call.may_see_names = route.access != Access::anyone || grants(Access::either_token, call.request);
+  route.handler(call);
 }
 
 }  // namespace breakwater::gateway

@@ -7,10 +7,19 @@
 
 namespace breakwater::gateway {
 
+// Who may call a route of the gateway.
+enum class Access : std::uint8_t {
+  gateway_token,    // writes, and whatever else costs the group a slot
+  either_token,     // reads that name a booking or a client
+  dashboard_token,  // the buttons that inject faults; --no-auth does not open them
+  anyone,           // the answer names no booking and no client, unless RouteCall::may_see_names
+};
+
 struct RouteCall {
   const HttpRequest& request;
   std::vector<std::string> words;  // the parts of the path that stand for '*', decoded
   const HttpServer::Respond& respond;
+  bool may_see_names = false;  // of bookings and clients
 
   // The decoded value of a parameter of the query.
   std::optional<std::string> parameter(std::string_view name) const;
@@ -19,6 +28,7 @@ struct RouteCall {
 struct Route {
   std::string method, pattern;  // such as "PUT" and "/v1/bookings/*"
   std::function<void(const RouteCall&)> handler;
+  Access access = Access::gateway_token;  // make_routes() enforces it
 };
 
 // Returns the decoded parts of `path` that stand for the pattern's stars, or nothing if the path does not match.
@@ -35,13 +45,14 @@ bool require_token(const RouteCall& call, const std::string& token, const std::s
 // Whether the request has a field that proxies add, such as Forwarded, X-Forwarded-For or Via.
 bool is_forwarded(const HttpRequest& request);
 
-// Decides who may write.
-struct WriteAuth {
-  std::string token;                 // empty: no token is valid
-  bool trusts_direct_calls = false;  // --no-auth: only forwarded requests need the token
+// Decides who may call a route of the gateway.
+struct Auth {
+  std::string gateway_token, dashboard_token;  // an empty one admits nobody
+  bool trusts_direct_calls = false;            // --no-auth: only forwarded requests need a token
 
-  // Whether the call may write. Otherwise it answers 401.
-  bool admits(const RouteCall& call) const;
+  bool grants(Access access, const HttpRequest& request) const;
+  // Calls the route's handler if the caller has its access. Otherwise it answers 401, whatever the request is about.
+  void serve(const Route& route, RouteCall call) const;
 };
 
 }  // namespace breakwater::gateway

@@ -16,6 +16,10 @@ const POLL_INTERVAL_MS = 500,
 const LONG_ANSWER_BYTES = 100000; // after such an answer, the gateway may have more
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
+const addressToken = inAddress("token"),
+  token = settings.token ?? addressToken;
+// Each address of this page keeps the token, so that it can be loaded again.
+const addressWith = (more) => `#${new URLSearchParams({ ...(addressToken && { token: addressToken }), ...more })}`;
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
 const drawDiagram = makeDiagramPanel(byId("messages"));
@@ -23,6 +27,7 @@ const network = new Network();
 const time = (ms) => (settings.live ? clock(ms) : `${((ms - timeline.model.begun) / 1000).toFixed(2)} s`);
 let isRunning = settings.live,
   isLost = false,
+  isRefused = false,
   isBusy = false,
   gatewayTime = 0,
   player = null,
@@ -59,6 +64,7 @@ function staleWarning() {
 }
 
 function draw() {
+  if (isRefused) return;
   const { model } = timeline;
   if (!model.group) return show(byId("headline"), staleWarning());
   const isNow = settings.live && isRunning;
@@ -77,7 +83,7 @@ function draw() {
   show(byId("pause"), isRunning ? "Pause" : settings.live ? "Go live" : "Play");
   Object.assign(byId("moment"), { max: timeline.events.length, value: timeline.shown });
   byId("moment").setAttribute("aria-valuetext", time(model.t));
-  byId("link").href = `#at=${timeline.moment}`;
+  byId("link").href = addressWith({ at: timeline.moment });
   updateControls?.(timeline.present, isBusy);
 }
 
@@ -91,7 +97,7 @@ function pauseAnd(move) {
 
 function run() {
   isRunning = true;
-  if (inAddress("at")) history.replaceState(null, "", "#");
+  if (inAddress("at")) history.replaceState(null, "", addressWith({}));
   if (settings.live) {
     timeline.goTo(Infinity);
   } else {
@@ -114,11 +120,30 @@ function followLink() {
   else say("The moment of this link is no longer kept.");
 }
 
+// Shows nothing but how to get in. The page stays so until its address changes.
+function askForToken() {
+  isRefused = true;
+  pauseAnd(() => {});
+  for (const part of document.querySelectorAll("#tabs, main > :not(header)")) part.remove();
+  byId("when").className = "";
+  show(byId("when"), "Breakwater");
+  show(byId("verdict"));
+  show(byId("headline"), token ? "The gateway does not take this token." : "This dashboard needs a token.");
+  show(
+    byId("summary"),
+    "Open the address that the gateway printed at its latest start. If it named a file instead, such as " +
+      "dashboard-token in the cluster directory, add #token= and the text of that file to this page's address.",
+  );
+  return new Promise(() => {});
+}
+
 // Returns how many bytes came.
 async function ask() {
   const answer = await fetch(`dashboard/events?after=${timeline.last}`, {
+    headers: token ? { Authorization: `Bearer ${token}` } : {}, // without one, a proxy may add it
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => null);
+  if (answer?.status === 401) return askForToken();
   // A restarted gateway may describe another group, or begin in an earlier configuration.
   const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
@@ -143,7 +168,9 @@ for (const name of Object.keys(TABS)) {
     ({ ArrowLeft: tab.previousSibling, ArrowRight: tab.nextSibling })[key]?.focus(),
   );
 }
-addEventListener("hashchange", followLink);
+addEventListener("hashchange", () =>
+  isRefused || inAddress("token") !== addressToken ? location.reload() : followLink(),
+);
 addEventListener("resize", draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
 
@@ -159,7 +186,7 @@ for (const failure of ["error", "unhandledrejection"]) {
 // Only the lab's plug-in adds these settings, and the module with the buttons.
 if (settings.strategies) {
   const { makeFaultControls } = await import("dashboard/fault_controls.js");
-  updateControls = makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
+  updateControls = makeFaultControls({ ...settings, token }, say);
 }
 
 if (settings.exported) await timeline.add(byId("events").textContent);

@@ -265,9 +265,8 @@ class FaultButtons final : public DashboardPlugin {
     return render_page("index.html", serialize(settings), "", lab_web_files());
   }
   Route route() override {
-    return {"POST", "/dashboard/play", [this](const RouteCall& call) { on_call(call); }};
+    return {"POST", "/dashboard/play", [this](const RouteCall& call) { on_call(call); }, Access::dashboard_token};
   }
-  const std::string& token() const override { return token_; }
   bool is_busy() const override { return is_busy_; }
 
   void observe(const GroupStatus& group) override {
@@ -277,8 +276,6 @@ class FaultButtons final : public DashboardPlugin {
 
  private:
   void on_call(const RouteCall& call) {
-    if (!require_token(call, token_, "load the address that the gateway printed when it started, with its #token"))
-      return;
     auto request = parse_fault_request(call.request.body);
     if (!request) call.respond(problem(400, "malformed", request.error()));
     else if (!enqueue(std::move(*request)))
@@ -319,7 +316,6 @@ class FaultButtons final : public DashboardPlugin {
     runner.finish();
   }
 
-  const std::string token_ = to_hex(random_bytes(16));
   std::mutex mutex_;
   std::deque<FaultRequest> requests_;
   std::atomic<bool> is_busy_ = false;  // a load in the background does not count

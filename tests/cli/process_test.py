@@ -179,7 +179,9 @@ class Raft(BothEngines, ProcessTest):
 
         def shows(booking):
             with contextlib.suppress(OSError, http.client.HTTPException):
-                return f'"booking":"{booking}"' in get(f"http://{address}/v1/changes?follow=false")[1]
+                token = (self.dir / "gateway-token").read_text().strip()
+                feed = get(f"http://{address}/v1/changes?follow=false", Authorization=f"Bearer {token}")[1]
+                return f'"booking":"{booking}"' in feed
 
         first = self.book()
         wait_until(lambda: shows(first), "the gateway serves")

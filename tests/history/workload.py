@@ -46,7 +46,7 @@ class Round:
         """Leaves no booking behind, and so nothing to read again."""
         self.run()
         for voyage in self.voyages:
-            self.operate("POST", f"/v1/voyages/{voyage}/close")
+            self.operate("POST", f"/v1/voyages/{voyage}/close", {"voyage": voyage})
         return self
 
     def open(self, voyage, suite_class):

@@ -71,7 +71,7 @@ class Group(ClusterTest):
         self.assertNotIn('id="fault-controls"', page)
 
         def event_types():
-            return {json.loads(line)["type"] for line in get(gateway.url + "/dashboard/events")[1].splitlines()}
+            return {json.loads(line)["type"] for line in gateway.read("/dashboard/events")[1].splitlines()}
 
         wait_until(
             lambda: {"proposed", "sent", "executed"} <= event_types(), "the dashboard has the messages of a slot"

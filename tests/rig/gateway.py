@@ -1,6 +1,7 @@
 """A gateway of a cluster."""
 
 import json
+import pathlib
 import re
 import urllib.error
 import urllib.request
@@ -24,7 +25,7 @@ class Gateway:
     """Runs `breakwater gateway WORDS`, and returns when it listens. It ends with the cluster at the latest.
 
     `how` is for Cluster.begin(). `process` is the Popen, and `told` is the JSON line that the gateway prints at its
-    start.
+    start. `dashboard` is the page's address, with its `dashboard_token`.
     """
 
     def __init__(self, cluster, *words, **how):
@@ -36,6 +37,12 @@ class Gateway:
         self.url = self.told["url"]
         self.address = self.url.partition("://")[2]
         self.port = int(self.address.rpartition(":")[2])
+        self.dashboard_token = self.told["token"] or pathlib.Path(self.told["dashboard_token_file"]).read_text().strip()
+        self.dashboard = f"{self.url}/#token={self.dashboard_token}"
+
+    def read(self, path):
+        """Like get(), with the dashboard's token."""
+        return get(self.url + path, Authorization=f"Bearer {self.dashboard_token}")
 
     def stop(self):
         self.process.terminate()

@@ -35,7 +35,7 @@ class Verdicts(ClusterTest):
     seen = 0  # the dashboard's last event
 
     def dashboard_verdict(self):
-        while lines := get(f"{self.gateway.url}/dashboard/events?after={self.seen}")[1].splitlines():
+        while lines := self.gateway.read(f"/dashboard/events?after={self.seen}")[1].splitlines():
             events = [json.loads(line) for line in lines]
             self.seen = events[-1]["n"]
             self.verdicts = getattr(self, "verdicts", []) + [
@@ -270,7 +270,7 @@ class Verdicts(ClusterTest):
         if not tool("chromedriver"):
             return print("\nskipped: the page, because chromium is not installed (Debian: scripts/setup --test-tools)")
         browser = self.enterContext(Browser())
-        browser.open(self.gateway.url)
+        browser.open(self.gateway.dashboard)
         wait_until(
             lambda: browser.text("#headline").startswith("Agreement is broken. Replicas 0 and 1 lied"),
             "the page names both",

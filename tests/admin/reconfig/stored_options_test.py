@@ -3,7 +3,7 @@
 import shutil
 
 from admin.reconfig.first_start_test import Pod
-from rig import TIMEOUT_S, Cluster, ClusterTest, Gateway, get, wait_until
+from rig import TIMEOUT_S, Cluster, ClusterTest, Gateway, wait_until
 
 
 class StoredOptions(ClusterTest):
@@ -69,7 +69,7 @@ class StoredOptions(ClusterTest):
         def expect_a_new_booking(name):
             self.cluster.reserve(name)
             for path in (f"/v1/bookings/{name}", "/readyz"):
-                wait_until(lambda path=path: get(gateway.url + path)[0] == 200, f"it serves {path}")
+                wait_until(lambda path=path: gateway.read(path)[0] == 200, f"it serves {path}")
 
         pod, options = self.cluster.tmp / "pod", ("--reader", "site", "--cluster-file", self.published)
         self.cluster.launch()

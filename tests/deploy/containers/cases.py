@@ -59,12 +59,12 @@ def find_primary(program):
     return wait_until(lambda: replicas_with(program, "role", "primary"), "a replica leads")[0]
 
 
-def wait_for_booking(url, booking):
+def wait_for_booking(url, token, booking):
     """Returns the booking, as soon as the gateway at that address answers with it."""
 
     def read():
         with contextlib.suppress(OSError):
-            status, text = get(f"{url}/v1/bookings/{booking}")
+            status, text = get(f"{url}/v1/bookings/{booking}", Authorization=f"Bearer {token}")
             return status == 200 and json.loads(text)
 
     return wait_until(read, f"{url} has the booking {booking}")
@@ -126,7 +126,8 @@ class Compose(Case):
         running = shell("docker compose ps --services --status running").split()
         self.assertCountEqual(running, ["gateway", "lab", "replica-0", "replica-1", "replica-2", "replica-3"])
         shell(f"{IN_GATEWAY} breakwater status --wait")
-        self.assertEqual(wait_for_booking("http://127.0.0.1:8080", "before")["suite"], "S-1")
+        token = shell(f"{IN_GATEWAY} cat gateway-token").split()[-1]
+        self.assertEqual(wait_for_booking("http://127.0.0.1:8080", token, "before")["suite"], "S-1")
 
     @on_failure_show(COMPOSE_LOGS)
     def test_it_leaves_no_anonymous_volume(self):
@@ -203,7 +204,7 @@ class Kubernetes(Case):
         self.assertEqual(len(shell(f"{KUBECTL} get pvc -o name").split()), 5)
         shell("kubectl apply -k deploy/kubernetes")
 
-        self.assertEqual(wait_for_booking(self.url(), "before-delete")["suite"], suite)
+        self.assertEqual(wait_for_booking(self.url(), self.token, "before-delete")["suite"], suite)
         self.wait_for_budget(4, 1)
         shell(f"{GROUP} run book --as operator open --voyage after-delete --class C --suites 1")
         self.wait_until_booked("after-delete")
@@ -218,7 +219,7 @@ class Kubernetes(Case):
         shell(f"{KUBECTL} wait --for delete pod/replica-{{2,3}} --timeout 120s")
         shell(f"{KUBECTL} delete pods -l app=gateway; {KUBECTL} rollout status deployment/gateway --timeout 120s")
 
-        self.assertEqual(wait_for_booking(self.url(), "with-quorum")["suite"], suite)
+        self.assertEqual(wait_for_booking(self.url(), self.token, "with-quorum")["suite"], suite)
         self.assertEqual(get(self.url() + "/")[0], 200)
         wait_until(
             lambda: 'breakwater_verdict{verdict="stuck"} 1' in get(self.url() + "/metrics")[1],
@@ -252,7 +253,7 @@ class Kubernetes(Case):
     def wait_until_booked(self, booking):
         url = self.url()
         wait_until(lambda: book(url, self.token, booking)[0] in (200, 201), f"{booking} is booked")
-        return wait_for_booking(url, booking)
+        return wait_for_booking(url, self.token, booking)
 
     def rotate_the_gateways_key(self):
         shell(f"{GROUP} run --json client rotate site")

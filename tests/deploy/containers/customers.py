@@ -59,8 +59,10 @@ class Customers:
     def lost(self):
         """Returns the confirmed bookings that no longer have their suites."""
         last = max(answer["slot"] for answer in self.confirmed.values())
+        authorization = {"Authorization": f"Bearer {self.token}"}
         return [
             booking
             for booking, answer in self.confirmed.items()
-            if json.loads(get(f"{self.url}/v1/bookings/{booking}?after={last}")[1]).get("suite") != answer["suite"]
+            if json.loads(get(f"{self.url}/v1/bookings/{booking}?after={last}", **authorization)[1]).get("suite")
+            != answer["suite"]
         ]

@@ -93,7 +93,7 @@ class Requests(TwoGateways):
             (201, "PUT", "/v1/bookings/r4", {**body, "wait": True}),
             (200, "POST", voyage + "/suites/C-4/reopen", None),
             (200, "DELETE", "/v1/bookings/r1", None),
-            (200, "POST", voyage + "/close", None),
+            (200, "POST", voyage + "/close", {"voyage": "R"}),
         ]
         told = [self.attempt(f"r-{number}", *write) for number, (_, *write) in enumerate(writes)]
         self.assertEqual([(status, replayed) for status, _, replayed in told], [(write[0], None) for write in writes])

@@ -2,7 +2,6 @@
 
 import http.client
 import json
-import re
 import socket
 
 import breakwater
@@ -28,6 +27,10 @@ class Caller:
         file = self.cluster.dir / "gateway-token"
         return file.read_text().strip() if file.exists() else ""
 
+    @property
+    def authorization(self):
+        return {"Authorization": f"Bearer {self.token}"}
+
     def site(self, *urls, **more):
         return breakwater.Client(*(urls or [self.url]), token=self.token, **more)
 
@@ -46,12 +49,12 @@ class Caller:
         return caller
 
     def exchange(self, method, path, body=None, url=None, **headers):
-        """A write or a request for a receipt carries the token, unless Authorization is None.
+        """A request carries the token unless Authorization is None, or it is for a page, a probe or the metrics.
 
         In a header's name, _ stands for -.
         """
-        is_free = method in ("GET", "HEAD") and not re.match("/v1/.*/receipt", path)
-        headers = {"Authorization": None if is_free else f"Bearer {self.token}", **headers}
+        is_free = method in ("GET", "HEAD") and not path.startswith("/v1/")
+        headers = {**({} if is_free else self.authorization), **headers}
         headers = {name.replace("_", "-"): value for name, value in headers.items() if value is not None}
         connection = self.connection(url)
         connection.request(method, path, body if body is None or isinstance(body, str) else json.dumps(body), headers)

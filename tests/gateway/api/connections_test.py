@@ -76,13 +76,13 @@ class Connections(SharedApiTest):
         self.start_gateway("--timeout", 60)
         self.put(201, "before")
         self.read(200, "/v1/bookings/before")
-        streams = []
+        streams, token = [], self.token.encode()
         for _ in range(50):
             streams += [self.connect() for _ in range(200)]
             for stream in streams[-200:]:
                 stream.sendall(
-                    b"GET /v1/changes?after=%d HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n"
-                    % self.slot
+                    b"GET /v1/changes?after=%d HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n"
+                    b"Authorization: Bearer %s\r\n\r\n" % (self.slot, token)
                 )
             self.assertEqual({stream.recv(12) for stream in streams[-200:]}, {b"HTTP/1.1 200"})
         self.put(201, "streamed")

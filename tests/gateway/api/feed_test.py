@@ -28,7 +28,9 @@ class Feed(ApiTest):
         self.call(201, "POST", "/v1/parties", {"voyage": "V", "class": "C", "bookings": ["1", "2"], "hold_s": 1})
         connection = self.connection()
         connection.request(
-            "GET", "/v1/changes?after=0", headers={"Accept": "text/event-stream", "Last-Event-ID": f"{self.slot}/0"}
+            "GET",
+            "/v1/changes?after=0",
+            headers={**self.authorization, "Accept": "text/event-stream", "Last-Event-ID": f"{self.slot}/0"},
         )
         stream, told = connection.getresponse(), []
         while len(told) < 3:

@@ -39,7 +39,7 @@ class Flood(ApiTest):
         self.put(201, 1)
         self.read(200, "/v1/bookings/1")
         before = self.counters()
-        self.assertGreater(self.wrk("/v1/bookings/1", "-c32"), 0)
+        self.assertGreater(self.wrk("/v1/bookings/1", "-c32", "-H", f"Authorization: Bearer {self.token}"), 0)
         self.assertEqual(self.counters()["requests"], before["requests"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
             flood = pool.submit(self.wrk, "/", "-c500", "-s", ROOT / "tests/gateway/api/book.lua")

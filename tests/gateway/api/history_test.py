@@ -48,7 +48,7 @@ class AnotherHistory(ApiTest):
         self.start_gateway()
         self.wait_for(200, 5)
         void, tables, stream = self.position(), self.cluster.tmp / "tables", self.connection()
-        stream.request("GET", "/v1/changes")
+        stream.request("GET", "/v1/changes", headers=self.authorization)
         events = stream.getresponse()
         self.cluster.run("changes", "--to", f"sqlite:{tables}")
         self.assertIn("lost", self.rows(tables))

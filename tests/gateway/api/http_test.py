@@ -146,9 +146,9 @@ class Http(OneGateway):
     def test_head_gets_the_header_of_get_and_no_body(self):
         for path in ("/v1/voyages", "/v1/voyages/V", "/v1/changes?follow=false", "/other"):
             self.exchange("GET", path)
-            header, _, after = self.answers(f"HEAD {path} HTTP/1.1\r\nHost: localhost\r\n\r\n{GOOD}\r\n").partition(
-                b"\r\n\r\n"
-            )
+            header, _, after = self.answers(
+                f"HEAD {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {self.token}\r\n\r\n{GOOD}\r\n"
+            ).partition(b"\r\n\r\n")
             fields = http.client.parse_headers(io.BytesIO(header.partition(b"\r\n")[2]))
             for name in ("Content-Type", "Content-Length", "Transfer-Encoding"):
                 self.assertEqual(fields[name], self.response.getheader(name), path)
@@ -156,7 +156,8 @@ class Http(OneGateway):
 
     def test_the_form_of_a_stream_follows_the_request(self):
         header, _, body = self.answers(
-            "GET /v1/changes?follow=false HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"
+            f"GET /v1/changes?follow=false HTTP/1.0\r\nAuthorization: Bearer {self.token}\r\n"
+            "Connection: keep-alive\r\n\r\n"
         ).partition(b"\r\n\r\n")
         self.assertIn(b"Connection: close", header)
         self.assertEqual([json.loads(line)["type"] for line in body.splitlines()][-1], "heartbeat")
@@ -186,7 +187,9 @@ class Http(OneGateway):
             ({"Sec-Fetch-Site": "cross-site"}, 403),
             ({"Sec-Fetch-Site": "same-origin"}, 200),
         ):
-            self.assertEqual(self.exchange("GET", "/v1/voyages", **headers)[0], status, headers)
+            self.assertEqual(
+                self.exchange("GET", "/v1/voyages", **{"Authorization": None, **headers})[0], status, headers
+            )
         self.expect([("GET / HTTP/1.0\r\nHost: evil.example\r\n\r\n", [403])])
         self.assertIn(b"--name other.example", self.exchange("GET", "/", Host="other.example:80")[1])
         for path in ("/healthz", "/readyz"):
@@ -252,7 +255,7 @@ class Http(OneGateway):
         idle, silent = self.connect(GOOD + "\r\n"), self.connect()
         self.answer_on(idle).read()
         feed, long_list = (
-            self.answer_on(self.connect(GOOD.replace("/healthz", path) + "\r\n"))
+            self.answer_on(self.connect(GOOD.replace("/healthz", path) + f"Authorization: Bearer {self.token}\r\n\r\n"))
             for path in ("/v1/changes", "/v1/voyages/V")
         )
         with self.cluster.paused(0, 1, 2, 3):

@@ -39,9 +39,9 @@ class OwnExecution(ApiTest):
         self.assertEqual(count, 1)
         (elsewhere / "cluster.toml").write_text(wrong)
         self.start_gateway("--timeout", 2, dir=elsewhere)
-        token = (elsewhere / "gateway-token").read_text().strip()
+        shutil.copy(elsewhere / "gateway-token", self.cluster.dir)
         hold = {"voyage": "V", "class": "C", "hold_s": 60}
-        self.call(201, "PUT", "/v1/bookings/1", hold, Authorization=f"Bearer {token}")
+        self.call(201, "PUT", "/v1/bookings/1", hold)
         wait_until(lambda: self.call(503, "GET", "/readyz") == "other_rules", "it names the cause")
         self.read(503, "/v1/bookings/1")
         wait_until(lambda: self.gateway.metrics()["gateway_state_lag_slots"] >= 2, "it lags behind the group")

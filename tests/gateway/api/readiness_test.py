@@ -2,6 +2,7 @@
 
 import shutil
 
+import breakwater
 from gateway.api.case import ApiTest
 from rig import wait_until
 
@@ -38,7 +39,7 @@ class Readiness(ApiTest):
         for number in range(3):
             self.exchange(f"ODD{'X' * number}", f"/odd/{number}")
         stream = self.connection()
-        stream.request("GET", "/v1/changes")
+        stream.request("GET", "/v1/changes", headers=self.authorization)
         events = stream.getresponse()
         self.addCleanup(events.close)
         wait_until(lambda: self.gateway.metrics()["gateway_state_slot"] == self.executed(), "it has every slot")
@@ -133,6 +134,9 @@ class Readiness(ApiTest):
         self.read(200, "/v1/bookings/1")
         with self.cluster.paused(0, 1):
             wait_until(lambda: all(ages()), "all answers have an age")
+            with self.assertRaises(breakwater.Stale) as caught:
+                self.site().booking(1)
+            self.assertEqual(caught.exception.result.suite, "C-1")
             before = max(ages())
             self.gateway.kill()
             self.start_gateway()

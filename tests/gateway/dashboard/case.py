@@ -3,7 +3,7 @@
 import json
 import re
 
-from rig import ClusterTest, Gateway, get, needs, run_program, wait_until
+from rig import ClusterTest, Gateway, needs, run_program, wait_until
 from rig.browser import Browser
 
 
@@ -12,13 +12,11 @@ class DashboardTest(ClusterTest):
 
     def start_dashboard(self, *words):
         self.gateway = Gateway(self.cluster, *words)
-        self.dashboard, self.token = self.gateway.told["board"], self.gateway.told["token"]
+        self.dashboard, self.token = self.gateway.dashboard, self.gateway.dashboard_token
         self.addCleanup(self.gateway.stop)  # it ends the commands that it has started
 
     def events(self, after=0):
-        events = [
-            json.loads(line) for line in get(f"{self.gateway.url}/dashboard/events?after={after}")[1].splitlines()
-        ]
+        events = [json.loads(line) for line in self.gateway.read(f"/dashboard/events?after={after}")[1].splitlines()]
         return events + self.events(events[-1]["n"]) if len(events) > 200 else events  # a long answer may be cut
 
     def simulate(self, *words):

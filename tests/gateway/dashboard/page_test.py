@@ -68,6 +68,23 @@ class Live(BrowserTest):
         self.see("#evidence", "^Nobody is convicted")
         self.assertNotIn("fault set 1", str(self.events()))
 
+    def test_the_page_needs_its_token_and_keeps_it_in_its_links(self):
+        self.cluster.launch()
+        self.cluster.reserve("order-4711")
+        self.start_dashboard()
+        for address, headline in (("/", "^This dashboard needs a token"), ("/#token=0", "does not take this token")):
+            self.browser.open(self.gateway.url + address)
+            self.see("#headline", headline)
+            self.assertEqual(self.browser.texts("button"), [])
+
+        self.browser.call("/url", {"url": self.dashboard})  # only the fragment changes
+        self.see("#headline", "^All 4")
+        self.see_in_tab("suites", "#suites .taken", "order-4711")
+        self.browser.open(self.browser.run("return document.getElementById('link').href"))
+        self.see("#when", "not live: as it was")
+        self.browser.click("#pause")
+        self.assertEqual(self.browser.run("return location.href"), self.dashboard)
+
     @full_tier
     def test_two_convicted_replicas_compromise_the_group_until_a_reset(self):
         self.cluster.launch("--fault-injection", start=["--byzantine", "0=equivocate:from=2"], timers=DEFAULT_TIMERS)
@@ -129,6 +146,8 @@ class Live(BrowserTest):
         self.see_in_tab("log", "#news", "cannot use its cluster")
         self.gateway.stop()
         self.gateway = Gateway(self.cluster, "--listen", self.gateway.address)
+        self.see("#headline", "^The gateway does not take this token")
+        self.browser.call("/url", {"url": self.gateway.dashboard})
         self.see("#headline", "^All 4 replicas are up")
 
     @full_tier
@@ -202,17 +221,17 @@ class Live(BrowserTest):
                     party,
                     (
                         "genuineBooking a.1: voyages W, V, suite C-1, reserved. "
-                        "It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2"
+                        "It belongs to client number 2.Booking 9007199254740993: voyages W, V, suite C-2"
                     ),
                 ),
                 (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved"),
                 (
                     "hold --voyage V --class C --booking h --ttl 600",
-                    "genuineBooking h: voyage V, suite C-3, held until .*GMT. It belongs to desk-2",
+                    "genuineBooking h: voyage V, suite C-3, held until .*GMT. It belongs to client number 2",
                 ),
                 (
                     "wait --voyage W --class C --booking w",
-                    "no suite of yours.*Booking w: voyage W, waitlist of class C, place 1.*desk-2",
+                    "no suite of yours.*Booking w: voyage W, waitlist of class C, place 1.*client number 2",
                 ),
                 ("cancel --booking w --epoch 0", "no suite of yours.*waitlist of class C, cancelled"),
                 ("cancel --booking a.1", "no suite of yours.*suite C-1, cancelled"),

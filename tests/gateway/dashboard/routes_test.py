@@ -25,7 +25,7 @@ class Routes(DashboardTest):
     def test_nobody_can_play_without_fault_injection(self):
         self.cluster.init()
         self.start_dashboard()
-        self.assertEqual((self.token, self.play({"action": "heal"})), (None, 404))
+        self.assertEqual((self.gateway.told["token"], self.play({"action": "heal"})), (None, 404))
         self.assertRegex(get(self.gateway.url)[1], r'id="settings">{"run":"\d+","live":true}<')
 
     def test_play_needs_the_token_and_our_own_origin(self):
@@ -49,7 +49,7 @@ class Routes(DashboardTest):
         ):
             self.assertEqual(self.play(body), 400, body)
         self.assertEqual(get(self.gateway.url + "/dashboard/play")[0], 405)
-        self.assertEqual(get(self.gateway.url + "/dashboard/events?after=x")[0], 400)
+        self.assertEqual(self.gateway.read("/dashboard/events?after=x")[0], 400)
 
     def test_the_commands_of_the_buttons_end_with_a_killed_gateway(self):
         self.cluster.launch("--fault-injection")
@@ -66,7 +66,7 @@ class Routes(DashboardTest):
     def test_a_page_that_others_can_reach_has_no_token(self):
         self.cluster.init("--fault-injection")
         self.start_dashboard("--no-auth", "--name", "watch.example")
-        self.assertTrue(self.dashboard.endswith("#token=" + self.token))
+        self.assertTrue(self.gateway.told["board"].endswith("#token=" + self.token))
         self.assertNotIn(self.token, get(self.gateway.url)[1])
 
     def test_a_desk_sees_no_events_of_the_replicas(self):

@@ -35,7 +35,8 @@ public class Client {
       String url = words[i], id = UUID.randomUUID().toString();
       System.out.println(url + " HttpURLConnection " + putWithUrlConnection(url, words[0]));
       System.out.println(url + " HttpClient with Expect " + putWithHttpClient(url, id + "-1", words[0], true));
-      var feed = HttpRequest.newBuilder(URI.create(url + "/v1/changes")).header("Accept", "text/event-stream").build();
+      var feed = HttpRequest.newBuilder(URI.create(url + "/v1/changes"))
+          .header("Authorization", "Bearer " + words[0]).header("Accept", "text/event-stream").build();
       try (var lines = CLIENT.send(feed, BodyHandlers.ofLines()).body()) {
         System.out.println(url + " HttpClient " + putWithHttpClient(url, id + "-2", words[0], false));
         System.out.println(url + " feed " + lines.anyMatch(line -> line.startsWith("data: ") && line.contains(id + "-2")));

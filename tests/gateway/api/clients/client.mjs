@@ -28,7 +28,7 @@ for (const url of urls) {
   console.log(url, "http with Expect", await putWithHttp(url, { Expect: "100-continue" }));
 
   // The feed is open before the booking is made, so its event arrives only if nothing buffers the stream.
-  const feed = await fetch(`${url}/v1/changes`, { headers: { Accept: "text/event-stream" } }),
+  const feed = await fetch(`${url}/v1/changes`, { headers: { ...headers, Accept: "text/event-stream" } }),
     id = randomUUID();
   const body = new Blob(pieces).stream();
   console.log(

@@ -1,0 +1,65 @@
+#include "gateway/token_files.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "admin/stores/proof_file.hpp"
+#include "crypto/transport_key.hpp"
+#include "sdk/config/user_error.hpp"
+#include "store/files/file_modes.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+std::string random_token() { return to_hex(random_bytes(16)); }
+
+// Succeeds if the file exists afterwards, because another gateway may make it at the same time.
+std::expected<void, std::string> make_missing_token_file(const std::filesystem::path& file) {
+  std::error_code unknown;
+  if (std::filesystem::exists(file, unknown)) return {};
+  auto written = write_new_file(file, as_bytes(random_token() + "\n"), std::filesystem::absolute(file).parent_path());
+  if (std::filesystem::exists(file, unknown)) return {};
+  return written;
+}
+
+}  // namespace
+
+std::string token_from(const std::filesystem::path& file) {
+  constexpr std::size_t kMinBytes = 16, kMaxBytes = 1024;
+  or_throw(make_missing_token_file(file));
+  const auto bytes = read_proof_file(file, kMaxBytes);
+  if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));
+  std::string token(as_text(*bytes));
+  token.erase(token.find_last_not_of(" \r\n") + 1);
+  if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+    throw UserError(file.string() +
+                    ": a token is one word of at least 16 characters; remove the file to get a new one");
+  if (const auto fault = secret_file_fault(file, "token"))
+    throw UserError(fmt::format("{}: {}", file.string(), *fault));
+  return token;
+}
+
+DashboardToken::DashboardToken() : text_(random_token()) {}
+
+void DashboardToken::keep_in_file(const std::optional<std::filesystem::path>& cluster_dir) {
+  if (cluster_dir && try_directory(*cluster_dir)) return;
+  try {
+    temporary_.emplace(make_temporary_directory("dashboard"));
+  } catch (const UserError&) {  // as in a read-only container
+    return;
+  }
+  try_directory(temporary_->path());
+}
+
+bool DashboardToken::try_directory(const std::filesystem::path& directory) {
+  const std::filesystem::path file = directory / "dashboard-token";
+  if (!make_missing_token_file(file) || ::access(file.c_str(), R_OK) != 0) return false;
+  text_ = token_from(file);
+  file_ = file;
+  return true;
+}
+
+}  // namespace breakwater::gateway
