@@ -83,7 +83,7 @@ class Bookings(ApiTest):
         self.assertEqual(self.put(200, 4, voyage=voyage, wait=True)["suite"], "C-2")
         self.assertEqual(self.read(200, path)["classes"], [{"class": "C", "suites": 3, "free": 0, "waiting": 1}])
         self.assertEqual(Books(self.events()).occupied(), Books(self.events("/v1/checkpoint")).occupied())
-        self.assertEqual(self.call(200, "POST", path + "/close")["bookings"], 3)
+        self.assertEqual(self.call(200, "POST", path + "/close", {"voyage": voyage})["bookings"], 3)
         self.assertEqual((self.read(404, path), self.read(404, "/v1/bookings/3")), ("voyage_closed", "unknown_booking"))
         self.assertEqual([one["voyage"] for one in self.read(200, "/v1/voyages")["voyages"]], ["V"])
         events = self.events()

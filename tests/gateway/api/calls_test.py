@@ -370,7 +370,7 @@ class Requests(TwoGateways):
         }
         tables = (True, True, good), (True, False, tolerated), (False, True, bad_together), (False, False, bad)
         self.offer(1, "s")
-        self.call(200, "POST", "/v1/voyages/s/close")
+        self.call(200, "POST", "/v1/voyages/s/close", {"voyage": "s"})
         api = self.call(200, "GET", "/openapi.json")
         try:
             from jsonschema import Draft202012Validator as Validator

@@ -82,9 +82,9 @@ class Sql(ApiTest):
         self.put(201, "7", voyage="N8")
         self.put(201, "waits", voyage="N3", wait=True)
         for voyage in ("N2", "N8"):
-            self.call(200, "POST", f"/v1/voyages/{voyage}/close")
+            self.call(200, "POST", f"/v1/voyages/{voyage}/close", {"voyage": voyage})
         self.call(200, "POST", "/v1/bookings/moved/confirm")
-        self.call(200, "POST", "/v1/voyages/N128/close")
+        self.call(200, "POST", "/v1/voyages/N128/close", {"voyage": "N128"})
         self.call(200, "POST", "/v1/voyages/N3/suites/S1/close")
         held, prolonged = [
             event for event in self.changes() if event["booking"] == "long" and event["type"] != "suite_closed"
