@@ -17,8 +17,8 @@ std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& f
 std::expected<void, std::string> can_write_new_file(const std::filesystem::path& file);
 
 // The file appears complete and synced, or not at all. It never replaces an existing file. The error is one line that
-// includes the fix. Everybody may read the file, because proofs are meant to be shown. If `cluster` is given, only the
-// cluster's owner may read it.
+// includes the fix. If `cluster` is given, the file is private, and root gives it to the owner of that directory. Give
+// it for any file that holds bookings or a secret. Otherwise everybody may read the file.
 std::expected<void, std::string> write_new_file(const std::filesystem::path& file, ByteView bytes,
                                                 const std::optional<std::filesystem::path>& cluster = std::nullopt);
 

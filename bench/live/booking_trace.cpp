@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "booking/names.hpp"
+#include "booking/new_names.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/whole_number.hpp"
 
@@ -99,6 +100,10 @@ std::vector<TraceEvent> read_trace(const CsvFile& file) {
     std::ranges::transform(places, fields.begin(), [&](std::size_t place) { return cells[place]; });
     ParsedLine event = has_stays ? parse_stay(fields, std::to_string(events.size() + 1)) : parse_event(fields);
     if (!event) throw file.error_at(line, event.error());
+    // `replay` opens the voyages and classes that a file names.
+    if (booking::makes_dot_name(event->command) || booking::is_dot_segment(event->suite_class) ||
+        std::ranges::any_of(event->voyages, booking::is_dot_segment))
+      throw file.error_at(line, booking::kDotNameRefusal);
     events.push_back(std::move(*event));
   }
   return events;

@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include <toml++/toml.h>
 #include <algorithm>
@@ -509,17 +508,7 @@ std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::files
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file) {
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) return error_in(file, "the key is missing; restore it from a copy");
-  // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
-  struct statvfs mount{};
-  const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-  // Kubernetes' `fsGroup` gives a group of this process access to all files of a volume. If we own the key, undo that.
-  const bool is_of_fs_group =
-      (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
-  if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);
-  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_of_fs_group && !is_read_only) {
-    if (ignores_file_modes(file.parent_path())) return error_in(file, std::string(kIgnoresFileModes));
-    return error_in(file, "the key is open to others; run: chmod 600 " + file.string());
-  }
+  if (const auto fault = secret_file_fault(file, "key")) return error_in(file, *fault);
   std::ifstream in(file);
   if (!in) return cannot_open(file, "the key cannot be read by this user; run this as its owner");
   std::string word1, seed_hex, word2, transport_hex, rest;

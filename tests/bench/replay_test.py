@@ -18,6 +18,9 @@ BAD_TRACES = {
     "a stay that is too long": ("booked,arrival,nights,class\n2030-01-01,2030-02-01,129,C\n", ":2"),
     "a field too many": (HEADER + LINE + LINE + "2030-01-01,reserve,V,C,12,13\n", ":4"),
     "a nameless voyage": (HEADER + "2030-01-01,reserve,,C,12\n", ":2"),
+    "an id of dots": (HEADER + LINE + "2030-01-01,reserve,V,C,..\n", ":3"),
+    "a voyage of dots": (HEADER + "2030-01-01,reserve,.,C,12\n", ":2"),
+    "a class of dots": ("booked,arrival,nights,class\n2030-01-01,2030-02-01,1,..\n", ":2"),
     "empty": ("", ""),
 }
 
