@@ -125,7 +125,8 @@ class Client {
   Answer execute(std::vector<Bytes> commands);
   Answer execute(std::vector<Bytes> commands, Call call);
   // execute() for one booking command. For a Show, they ask for all pages and return one list, whose `slot` is that of
-  // the last page. Each page is read at its own slot. A client that wants receipts gets only one page.
+  // the last page. Each page is read at its own slot. A client that wants receipts gets only one page. A command that
+  // would give "." or ".." to something as its name or id is not sent, and gets ErrorCode::malformed.
   Answer execute(const booking::Command& command);
   Answer execute(const booking::Command& command, const Call& call);
   // execute() for one booking command, with a timeout below ClientOptions::timeout. Its end is the call's deadline.

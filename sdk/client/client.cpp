@@ -8,6 +8,7 @@
 #include <mutex>
 #include <thread>
 
+#include "booking/new_names.hpp"
 #include "booking/results.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/client/call_queue.hpp"
@@ -77,6 +78,7 @@ class Client::Inner {
 
   // Fetches all pages of a Show. A client that wants receipts gets one page, because a receipt covers one request.
   Answer with_all_pages(const booking::Command& command, const std::function<Answer(Bytes)>& execute) const {
+    if (booking::makes_dot_name(command)) return {Status::not_sent, ErrorCode::malformed};
     const auto* const show = std::get_if<booking::Show>(&command);
     if (show == nullptr || !books_ || options_.wants_receipts) return execute(booking::encode(command));
     Answer answer{};

@@ -210,6 +210,7 @@ class Libraries(ClusterTest):
         self.cluster.launch()
         self.cluster.open("V1", "C", 1)
         self.cluster.kill(0)
+        self.assertIn("nothing has happened: malformed", run(self.client / "reserve", self.cluster.dir, "..", expect=3))
         self.assertIn("suite C-1", run(self.client / "reserve", self.cluster.dir, 8841))
         self.cluster.stop()
 
