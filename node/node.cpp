@@ -209,12 +209,15 @@ std::optional<NodeEnd> Node::act() {
                   parts_.host.latest().number, replica_.executed().value)};
 }
 
-// Moves frames into the admission queue, and counts them.
+// Moves frames into the admission queue, and counts them. Charges the senders for what arrived besides their frames.
 std::size_t Node::read_frames(Clock::duration timeout) {
-  return transport().poll(
+  const std::size_t frames = transport().poll(
       std::chrono::ceil<std::chrono::microseconds>(std::max(timeout, {})), kMaxFramesAtOnce,
       [this](const FromReplica& from, ByteView frame) { enqueue(from, frame); },
       [this](const FromClient& from, ByteView frame) { enqueue(from, frame); });
+  for (const auto& [sender, bytes] : transport().take_overhead())
+    admission_queue_.drain_always(sender, {bytes}, nanoseconds(parts_.clocks.steady().time_since_epoch()));
+  return frames;
 }
 
 // Handles inputs from the admission queue, at most until `end`. Returns true if the round may go on.

@@ -68,8 +68,12 @@ class AdmissionQueue {
 
   void drain(const Principal& principal, const InputWork& work, Time now) {
     waive(work);
-    if (principal == unlimited) return;
     if (is_behind && work.signatures + work.cached_signatures + work.answer_bytes == 0) return;
+    drain_always(principal, work, now);
+  }
+  // Takes tokens for work that is useless whether or not this replica is behind, such as surplus TLS records.
+  void drain_always(const Principal& principal, const InputWork& work, Time now) {
+    if (principal == unlimited) return;
     if (buckets_.drain(principal, work.price(), now)) on_flood(principal, TokenBuckets::kRefillTime);
   }
   // Notes work that costs its sender no tokens.

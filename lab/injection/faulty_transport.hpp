@@ -49,6 +49,7 @@ class FaultyTransport final : public ReplicaTransport {
   bool takes(const ClientRoute& route, std::size_t bytes) override { return inner_->takes(route, bytes); }
   void disconnect(ClientId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
   void disconnect(ReplicaId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
+  ReceiveOverhead take_overhead() override { return inner_->take_overhead(); }
   void flush() override { inner_->flush(); }
   LinkFaults::Clock::time_point due() const override { return links_.due(); }
   const TransportCounters& counters() const override { return inner_->counters(); }

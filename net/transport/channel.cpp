@@ -18,7 +18,9 @@ namespace breakwater {
 namespace {
 
 constexpr std::string_view kWelcome = "welcome\n";
-constexpr std::size_t kFrameHeaderBytes = 8;  // also the alignment
+constexpr std::size_t kFrameHeaderBytes = 8;                                 // also the alignment
+constexpr std::size_t kRecordTrailerBytes = 1 + EVP_CHACHAPOLY_TLS_TAG_LEN;  // the content type, and the tag
+constexpr std::size_t kHandshakeMessageCost = 32 * kReadCost;
 
 constexpr std::size_t aligned_size(std::size_t size) {
   return (size + kFrameHeaderBytes - 1) / kFrameHeaderBytes * kFrameHeaderBytes;
@@ -82,12 +84,23 @@ struct ChannelCallbacks {
     return is_accepted ? 1 : 0;
   }
 
-  // Limits a peer's TLS handshake messages: session tickets and key updates cost far more to process than their bytes.
-  static void count_message(int is_written, int, int type, const void*, std::size_t, SSL* ssl, void*) {
-    constexpr int kMaxHandshakeMessages = 16;
-    if (is_written != 0 || type != SSL3_RT_HANDSHAKE) return;
+  // Counts a peer's records, and limits its TLS handshake messages: session tickets and key updates cost far more to
+  // process than their bytes. Nobody can be charged for a handshake, so its records are limited too.
+  static void count_message(int is_written, int, int type, const void* message, std::size_t size, SSL* ssl, void*) {
+    constexpr int kMaxHandshakeMessages = 16, kMaxHandshakeRecords = 64;
+    if (is_written != 0) return;
     Channel& channel = *static_cast<Channel*>(SSL_get_app_data(ssl));
-    if (++channel.handshake_messages_ > kMaxHandshakeMessages) channel.fail();
+    if (type == SSL3_RT_HEADER && size == SSL3_RT_HEADER_LENGTH) {
+      const auto* const header = static_cast<const std::uint8_t*>(message);
+      channel.record_bytes_ = std::size_t{header[3]} << 8 | header[4];
+      if (channel.state_ == Channel::State::handshake && ++channel.handshake_records_ > kMaxHandshakeRecords)
+        channel.fail();
+    } else if (type == SSL3_RT_INNER_CONTENT_TYPE && channel.state_ != Channel::State::handshake) {  // it is decrypted
+      ++channel.records_;
+      channel.content_bytes_ += channel.record_bytes_ - std::min(channel.record_bytes_, kRecordTrailerBytes);
+    } else if (type == SSL3_RT_HANDSHAKE && ++channel.handshake_messages_ > kMaxHandshakeMessages) {
+      channel.fail();
+    }
   }
 
   static const BIO_METHOD* bio_method() {
@@ -189,7 +202,6 @@ std::nullopt_t Channel::fail() {
 }
 
 std::size_t Channel::arrived(ByteView bytes) {
-  constexpr std::size_t kHandshakeMessageCost = 32 * kReadCost;
   const int messages = handshake_messages_;
   arriving_ = bytes;
   if (state_ == State::handshake) advance_handshake();
@@ -197,6 +209,7 @@ std::size_t Channel::arrived(ByteView bytes) {
   if (state_ == State::awaits_welcome && unread().size() >= kWelcome.size()) {
     state_ = as_text(unread()).starts_with(kWelcome) ? State::open : State::broken;
     begin_ += kWelcome.size();
+    pay_for_record();
   }
   arriving_ = {};
   if (is_broken()) ERR_clear_error();  // other users of OpenSSL on this thread must not find our errors
@@ -231,17 +244,43 @@ void Channel::reserve_input(std::size_t bytes) {
 }
 
 void Channel::decrypt() {
+  const std::size_t unread_before = unread().size();
+  const int messages_before = handshake_messages_;
   while (!is_broken() && (!arriving_.empty() || SSL_pending(ssl_.get()) > 0)) {
     reserve_input(std::max(awaited_, unread().size() + 1));
     std::size_t size = 0;
     if (SSL_read_ex(ssl_.get(), input_.get() + end_, capacity_ - end_, &size) == 1) end_ += size;
     else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1)
-      return;  // the peer closed the channel cleanly
+      break;  // the peer closed the channel cleanly
     else if (!has_starved(ssl_.get())) fail();
   }
+
+  // Only bytes of frames count towards a full record, so padding cannot make one.
+  const std::size_t frame_bytes = unread().size() - unread_before;
+  const std::size_t records = std::exchange(records_, 0), content_bytes = std::exchange(content_bytes_, 0);
+  unpaid_records_ += records - std::min(records, frame_bytes / SSL3_RT_MAX_PLAIN_LENGTH);
+  overhead_ += content_bytes - std::min(content_bytes, frame_bytes);
+  overhead_ += static_cast<std::size_t>(handshake_messages_ - messages_before) * kHandshakeMessageCost;
+  overhead_ += arriving_.size();  // sent after the peer has closed or broken the channel
+}
+
+// A frame pays only for a record that has arrived with its end, so nobody can save up for a burst of records.
+void Channel::pay_for_record() {
+  if (unpaid_records_ > 0) --unpaid_records_;
+}
+
+std::size_t Channel::take_last_overhead() {
+  return take_overhead() + std::exchange(unpaid_records_, 0) * kRecordCost + unread().size();
 }
 
 std::optional<Channel::Frame> Channel::next_frame() {
+  const std::optional<Frame> frame = split_frame();
+  if (frame) pay_for_record();
+  else overhead_ += std::exchange(unpaid_records_, 0) * kRecordCost;
+  return frame;
+}
+
+std::optional<Channel::Frame> Channel::split_frame() {
   if (!is_open()) return std::nullopt;
   Reader in(unread());
   const std::size_t size = in.u32();
@@ -290,7 +329,7 @@ void Channel::change_key(const TlsIdentity& next) {
 void Channel::write(ByteView frames) {
   BW_ASSERT(is_open());
   const std::size_t records = 1 + frames.size() / SSL3_RT_MAX_PLAIN_LENGTH;
-  output_.reserve(output_.size() + frames.size() + records * (SSL3_RT_HEADER_LENGTH + 1 + EVP_CHACHAPOLY_TLS_TAG_LEN));
+  output_.reserve(output_.size() + frames.size() + records * (SSL3_RT_HEADER_LENGTH + kRecordTrailerBytes));
   std::size_t size = 0;
   if (SSL_write_ex(ssl_.get(), frames.data(), frames.size(), &size) == 1 && size == frames.size()) return;
   fail();

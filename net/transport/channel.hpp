@@ -79,11 +79,19 @@ class Channel {
   // The full size of the frame that has arrived only in part, or 0.
   std::size_t partial_bytes() const { return awaited_; }
 
+  // Returns the overhead (see ReceiveOverhead) since the last call. A frame's price includes the record in which it
+  // ends, and one for each 16 KiB. write() makes no other records, so a peer that uses it causes no overhead.
+  std::size_t take_overhead() { return std::exchange(overhead_, 0); }
+  // The same for a channel that ends. It adds what has arrived, but has not left next_frame().
+  std::size_t take_last_overhead();
+
  private:
   friend struct ChannelCallbacks;
   enum class State : std::uint8_t { handshake, awaits_welcome, open, broken };
   void advance_handshake();
   void decrypt();
+  void pay_for_record();
+  std::optional<Frame> split_frame();
   void reserve_input(std::size_t bytes);
   ByteView unread() const { return {input_.get() + begin_, end_ - begin_}; }
   Digest key_change_digest(Role signer, const TransportPublicKey& key) const;
@@ -95,11 +103,15 @@ class Channel {
   State state_ = State::handshake;
   TransportPublicKey claimed_, proven_;
   Signature proof_;  // the signature that came with `claimed_`, while that differs from `proven_`
-  int handshake_messages_ = 0, key_changes_ = 0;
+  int handshake_messages_ = 0, handshake_records_ = 0, key_changes_ = 0;
   bool has_other_wire_version_ = false;
 
   ByteView arriving_;  // the received bytes that OpenSSL has not read yet; set only during arrived()
   std::size_t reads_ = 0;
+  std::size_t record_bytes_ = 0;                 // of the record that is arriving, without its header
+  std::size_t records_ = 0, content_bytes_ = 0;  // decrypted during this arrived(), with their padding
+  std::size_t unpaid_records_ = 0;               // short records, less the frames that have ended in them
+  std::size_t overhead_ = 0;
   Bytes output_;
   std::unique_ptr<std::uint8_t[]> input_;  // decrypted; a vector would touch all its memory at once
   std::size_t capacity_ = 0, begin_ = 0, end_ = 0, awaited_ = 0;

@@ -103,6 +103,7 @@ class ZmqClientTransport final : public ClientTransport {
     if (link != links_.end() && std::ssize(frame) <= limits_.client_message_bytes) link->second->send(frame);
   }
   std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
+  ReceiveOverhead take_overhead() override { return take_overhead_of(links_); }
   std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers) override;
   void replace_link(ReplicaId server, std::chrono::milliseconds pause) override {
     if (!links_.contains(server)) return;
@@ -124,6 +125,9 @@ class ZmqClientTransport final : public ClientTransport {
   }
   bool may_have_input() const {
     return std::ranges::any_of(links_, [](const auto& entry) { return entry.second->has_work(); });
+  }
+  bool has_overhead() const {
+    return std::ranges::any_of(links_, [](const auto& entry) { return entry.second->has_overhead(); });
   }
   // Returns the earlier of `time` and the next deadline of any link; a time in the past if a link has work now.
   Clock::time_point due(Clock::time_point time) const {
@@ -190,7 +194,7 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
     }
     // Check the descriptors without waiting, or the next call would again see only a replica that floods.
     if (may_have_input()) io_->wait({});
-    if (delivered > 0 || now >= deadline) return delivered;
+    if (delivered > 0 || has_overhead() || now >= deadline) return delivered;
     io_->wait(std::chrono::ceil<std::chrono::milliseconds>(due(deadline) - now));
   }
 }
@@ -202,7 +206,9 @@ std::vector<ClientTransport*> ClientTransport::wait_any(const std::vector<Client
                                                         std::chrono::milliseconds timeout) {
   if (transports.empty()) return {};
   const auto own = [](ClientTransport* transport) { return static_cast<ZmqClientTransport*>(transport); };
-  const auto has_input = [&](ClientTransport* transport) { return own(transport)->may_have_input(); };
+  const auto has_input = [&](ClientTransport* transport) {
+    return own(transport)->may_have_input() || own(transport)->has_overhead();
+  };
   const Clock::time_point now = Clock::now();
   Clock::time_point until = now + std::min(timeout, kPollInterval);
   for (ClientTransport* transport : transports) {

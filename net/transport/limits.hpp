@@ -30,5 +30,7 @@ inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20, kMaxUnrea
 
 // One poll reads this much from a listener or a link. Each read and each TLS record counts as kReadCost bytes more.
 inline constexpr std::size_t kBytesPerPoll = std::size_t{2} << 20, kReadCost = 512;
+// A TLS record that no frame pays for costs its sender as much as this many bytes. Decrypting one takes over 1 µs.
+inline constexpr std::size_t kRecordCost = 2000;
 
 }  // namespace breakwater

@@ -53,6 +53,7 @@ void Link::connect(Clock::time_point now) {
 void Link::disconnect(Clock::time_point now) {
   constexpr int kMaxPauseMs = 1000, kMaxSteps = 20, kFailuresPerStep = 3;
   socket_.disconnect();
+  if (channel_) overhead_ += channel_->take_last_overhead();
   channel_.reset();
   buffer_.discard_refused_write();
   const bool is_replaced = std::exchange(is_replaced_, false);
@@ -107,6 +108,7 @@ void Link::maintain(Clock::time_point now) {
   }
   std::optional<Channel::Frame> unwanted;
   while (!is_open_ && !is_paused_ && cost < kBytesPerPoll && read(unwanted, cost)) {
+    if (const auto dropped = std::exchange(unwanted, std::nullopt)) overhead_ += kRecordCost + dropped->bytes.size();
   }
   if (now >= until_ && !is_waiting_) disconnect(now);
   if (now >= until_) connect(now);
@@ -155,6 +157,7 @@ bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
     is_paused_ |= was_open && !is_open_;  // pause until renew() names the peer's new key
     return true;
   }
+  if (has_unread_) overhead_ += channel_->take_overhead();
   if (std::exchange(has_unread_, false) && channel_->is_broken()) {
     ++shared_.counters.malformed_frames;
     give_up();
@@ -211,6 +214,14 @@ void Link::send(ByteView frame, std::uint32_t settings_checksum) {
 
 void Link::flush() {
   if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, socket_, route_);
+}
+
+ReceiveOverhead take_overhead_of(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {
+  ReceiveOverhead overhead;
+  for (const auto& [id, link] : links) {
+    if (link->has_overhead()) overhead[Principal::of(id)] = link->take_overhead();
+  }
+  return overhead;
 }
 
 ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {

@@ -50,6 +50,10 @@ class Link {
   // Returns the next frame. Adds the work to `cost`, in bytes, and stops at kBytesPerPoll.
   std::optional<Channel::Frame> receive(std::size_t& cost);
 
+  // Returns the peer's overhead (see ReceiveOverhead) since the last call.
+  std::size_t take_overhead() { return std::exchange(overhead_, 0); }
+  bool has_overhead() const { return overhead_ > 0; }
+
   // True if the handshake is over, so that the connection can go on under other keys.
   bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
   // Drops the queued frames, and from now on expects the peer to have `key`. If `has_new_identity`, the link proves our
@@ -98,8 +102,11 @@ class Link {
   std::optional<Clock::time_point> opened_;
   Clock::time_point until_;  // when the next attempt begins, or when a connection that is not open times out
   Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
+  std::size_t overhead_ = 0;
 };
 
+// Takes the overhead of each link.
+ReceiveOverhead take_overhead_of(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 // Returns the replicas whose link is_connected().
 ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 // Returns the replicas whose link has_other_wire_version().

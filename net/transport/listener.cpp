@@ -24,6 +24,7 @@ void Listener::end(Id id) {
   Connections::node_type node = by_id_.extract(id);
   if (!node) return;
   Connection& connection = node.mapped();
+  if (connection.owner) add_overhead(connection, connection.channel->take_last_overhead());
   connection.buffer.drop();
   connection.quota->remove(id);
   unauthenticated_.remove(id);
@@ -231,6 +232,11 @@ void Listener::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   }
 }
 
+// Anonymous peers have no token bucket. kMaxUnauthenticatedBytes limits their records.
+void Listener::add_overhead(const Connection& connection, std::size_t bytes) {
+  if (bytes > 0 && !connection.is_anonymous()) overhead_[*connection.owner] += bytes;
+}
+
 // True if an anonymous peer's frame comes too soon, and must be dropped. A correct peer asks four times a second.
 bool Listener::is_early(Connection& connection) {
   if (!connection.is_anonymous()) return false;
@@ -248,9 +254,11 @@ std::optional<Listener::Arrival> Listener::receive(std::size_t& cost) {
       Connection& connection = by_id_.at(id);
       if (const std::optional<Channel::Frame> frame = connection.channel->next_frame()) {
         if (frame->is_key_change()) authorize(id, connection, false);
-        else if (connection.is_in_use() && !is_early(connection)) return {{id, *connection.owner, *frame}};
+        else if (!connection.is_in_use()) add_overhead(connection, kRecordCost + frame->bytes.size());
+        else if (!is_early(connection)) return {{id, *connection.owner, *frame}};
         continue;
       }
+      add_overhead(connection, connection.channel->take_overhead());
       reading_.reset();
       if (connection.channel->is_broken()) {
         ++counters_.malformed_frames;

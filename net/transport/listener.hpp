@@ -42,6 +42,8 @@ class Listener {
   };
   // Returns the next frame. Adds the work to `cost`, in bytes, and stops at kBytesPerPoll.
   std::optional<Arrival> receive(std::size_t& cost);
+  // Returns each owner's overhead (see ReceiveOverhead) since the last call.
+  std::map<std::uint32_t, std::size_t> take_overhead() { return std::exchange(overhead_, {}); }
   // Begins a few handshakes, and closes the connections that take too much time or memory.
   void maintain(Clock::time_point now);
   // The time at which receive() or maintain() next has work, if nothing more arrives.
@@ -80,6 +82,7 @@ class Listener {
   std::optional<std::uint32_t> owner_of(const TransportPublicKey& key) const;
   void authorize(Id id, Connection& connection, bool may_change_owner);
   void set_owner(Id id, Connection& connection, std::uint32_t owner);
+  void add_overhead(const Connection& connection, std::size_t bytes);
   bool is_early(Connection& connection);
   Connection* find_in_use(Id id);
   void bound_partial_frames();
@@ -96,6 +99,7 @@ class Listener {
   Admitted admitted_;
   std::map<std::uint32_t, Clock::time_point> refused_until_;  // by owner
   std::map<std::uint32_t, std::string> last_addresses_;
+  std::map<std::uint32_t, std::size_t> overhead_;  // by owner
   std::set<std::string> reserved_for_;
 
   HandshakeQuota of_members_, of_others_;

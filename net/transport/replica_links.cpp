@@ -49,6 +49,7 @@ void ReplicaLinks::forget_all_but(const Servers& next) {
 void ReplicaLinks::poll(Clock::time_point now, milliseconds timeout, const Handler& handler) {
   const auto on_frame = [&](ReplicaId from, ByteView frame) { take(from, frame, now, handler); };
   transport_->poll(timeout, std::cref(on_frame));  // a reference spares std::function an allocation
+  for (const auto& [sender, bytes] : transport_->take_overhead()) charge(ReplicaId(sender.id), {bytes}, now);
   watch(now);
 }
 
@@ -56,10 +57,8 @@ void ReplicaLinks::take(ReplicaId from, ByteView frame, Clock::time_point now, c
   watch_.answered(from, now);
   if (mutant(Mutant::client_reads_all)) return static_cast<void>(handler(from, frame));
 
-  const Principal sender = Principal::of(from);
-  const TokenBuckets::Time time = nanoseconds(now.time_since_epoch()).count();
   WorkMeter meter;
-  if (buckets_.is_empty(sender, time)) {
+  if (buckets_.is_empty(Principal::of(from), nanoseconds(now.time_since_epoch()).count())) {
     throttled_.set(from.value);
     ++dropped_frames_;
   } else if (handler(from, frame) == Outcome::progress) {
@@ -67,10 +66,14 @@ void ReplicaLinks::take(ReplicaId from, ByteView frame, Clock::time_point now, c
   }
 
   // A dropped frame is charged too, because receiving it was work.
-  if (!buckets_.drain(sender, InputWork::measured(frame.size(), meter).price(), time)) return;
-  paused_until_[from] = now + kFloodPause;
-  ended_.set(from.value);
-  transport_->replace_link(from, kFloodPause);
+  charge(from, InputWork::measured(frame.size(), meter), now);
+}
+
+void ReplicaLinks::charge(ReplicaId sender, const InputWork& work, Clock::time_point now) {
+  if (!buckets_.drain(Principal::of(sender), work.price(), nanoseconds(now.time_since_epoch()).count())) return;
+  paused_until_[sender] = now + kFloodPause;
+  ended_.set(sender.value);
+  transport_->replace_link(sender, kFloodPause);
 }
 
 void ReplicaLinks::watch(Clock::time_point now) {

@@ -10,9 +10,9 @@
 
 namespace breakwater {
 
-// Each replica has a token bucket, which pays for the work that its frames cause. While the bucket is empty, its frames
-// are dropped unread. At the debt limit its link is ended until the debt is repaid. A bucket lasts as long as its
-// replica keeps its address and key, also across close() and open().
+// Each replica has a token bucket, which pays for the work that its frames and TLS records cause. While the bucket is
+// empty, its frames are dropped unread. At the debt limit its link is ended until the debt is repaid. A bucket lasts as
+// long as its replica keeps its address and key, also across close() and open().
 //
 // The caller passes in the time. It does no I/O but through the transport. One thread.
 class ReplicaLinks {
@@ -60,6 +60,7 @@ class ReplicaLinks {
 
  private:
   void take(ReplicaId from, ByteView frame, Clock::time_point now, const Handler& handler);
+  void charge(ReplicaId sender, const InputWork& work, Clock::time_point now);
   void forget_all_but(const Servers& next);
 
   OpenClientTransport open_transport_;

@@ -90,6 +90,12 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
   std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                    const ClientHandler& on_client) override;
+  ReceiveOverhead take_overhead() override {
+    ReceiveOverhead all = take_overhead_of(links_);
+    for (const auto& [id, bytes] : replica_listener_.take_overhead()) all[Principal::of(ReplicaId(id))] += bytes;
+    for (const auto& [id, bytes] : client_listener_.take_overhead()) all[Principal::of(ClientId(id))] += bytes;
+    return all;
+  }
   const TransportCounters& counters() const override { return counters_; }
   std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) override;
   void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) override {

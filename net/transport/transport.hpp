@@ -20,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/admission/principal.hpp"
 #include "core/ids.hpp"
 #include "core/replica_set.hpp"
 #include "crypto/transport_key.hpp"
@@ -72,6 +73,11 @@ struct TransportCounters {
   std::uint64_t displaced_connections = 0;   // closed by disconnect(), or to stay within a limit
   std::uint64_t early_anonymous_frames = 0;  // dropped because an anonymous peer asked too often
 };
+
+// For each sender, the work of receiving that no delivered frame accounts for, as a number of bytes that cost as much:
+// surplus TLS records, padding, and frames that were cut off or dropped. A correct sender causes some only when a
+// connection ends.
+using ReceiveOverhead = std::map<Principal, std::size_t>;
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
 std::string tcp_endpoint(const std::string& host, std::uint16_t port);
@@ -157,6 +163,8 @@ class ReplicaTransport {
   // it reads up to `max_frames` from each socket, replicas first. Returns the number of frames that it read.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
+  // Returns the overhead since the last call. Call it after each poll(), and charge the senders.
+  virtual ReceiveOverhead take_overhead() { return {}; }
   // When poll() has frames to pass on or to send although none arrives. Only a transport that delays frames has any.
   virtual std::chrono::steady_clock::time_point due() const { return std::chrono::steady_clock::time_point::max(); }
 
@@ -238,6 +246,9 @@ class ClientTransport {
   // connection's key proves the replica's id, but the content may be hostile. `frame` is valid only during the call.
   virtual std::size_t poll(std::chrono::milliseconds timeout,
                            const std::function<void(ReplicaId, ByteView frame)>& on_frame) = 0;
+  // Returns the overhead since the last call. Charge the senders after each poll(), which does not wait while any is
+  // left to take.
+  virtual ReceiveOverhead take_overhead() { return {}; }
   // Replaces the servers. Drops all unsent frames, and the links whose endpoint changes. A server with a new key is not
   // heard until it has proved that key. The errors are those of open(); after one, the other servers are in effect.
   // Never call it from the handler of poll().

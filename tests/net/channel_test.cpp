@@ -54,6 +54,15 @@ struct ForeignClient {
     BIO_write(SSL_get_rbio(ssl), bytes.data(), static_cast<int>(bytes.size()));
   }
 
+  // Returns the overhead that the server reports for all that this client has written since its handshake.
+  std::size_t overhead_at(Channel& server) const {
+    Bytes bytes(BIO_ctrl_pending(SSL_get_wbio(ssl)));
+    BIO_read(SSL_get_wbio(ssl), bytes.data(), static_cast<int>(bytes.size()));
+    deliver(server, bytes);
+    return server.take_overhead();
+  }
+  void write(ByteView bytes) const { SSL_write(ssl, bytes.data(), static_cast<int>(bytes.size())); }
+
   SSL_CTX* context = SSL_CTX_new(TLS_client_method());
   SSL* ssl = SSL_new(context);
 };
@@ -84,6 +93,99 @@ BOOST_AUTO_TEST_CASE(frames_of_any_size_arrive_whole_in_order_and_aligned) {
   const Channel::Frame second = pair.server.next_frame().value();
   BOOST_TEST(second.settings_checksum == 7);
   BOOST_TEST(reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_correct_peer_causes_no_overhead) {
+  for (const std::size_t piece : {13u, 8192u, 1u << 22}) {
+    ChannelPair pair;
+    for (const std::size_t size : {1u, 16'368u, 16'376u, 16'377u, 32'760u, 70'000u}) {
+      for (const int frames : {1, 3}) {
+        Bytes plain;
+        for (int i = 0; i < frames; ++i) append_frame(plain, Bytes(size));
+        pair.client.write(plain);
+        pass(pair.client, pair.server, framed("next"), piece);
+        pass(pair.server, pair.client, plain, piece);
+      }
+    }
+    pair.client.change_key(TlsIdentity(new_transport_secret_key()));
+    deliver(pair.server, pair.client.take_output(), piece);
+    BOOST_TEST(pair.server.take_last_overhead() == 0u);
+    BOOST_TEST(pair.client.take_last_overhead() == 0u);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(what_no_frame_pays_for_is_overhead) {
+  struct Case {
+    const char* name;
+    std::size_t at_least;
+    void (*send)(const ForeignClient&);
+  };
+  static constexpr auto dribble = [](const ForeignClient& client, ByteView bytes) {
+    for (std::size_t at = 0; at < bytes.size(); ++at) client.write(bytes.subspan(at, 1));
+  };
+  const std::vector<Case> cases = {
+      {"a frame in records of one byte", 999 * kRecordCost,
+       [](const ForeignClient& client) { dribble(client, framed(std::string(992, 'x'))); }},
+      {"a frame that never ends", 1000 * kRecordCost,
+       [](const ForeignClient& client) { dribble(client, ByteView(framed(std::string(2000, 'x'))).first(1000)); }},
+      {"small records after many frames in one record", 600 * kRecordCost,
+       [](const ForeignClient& client) {
+         Bytes frames;
+         for (int i = 0; i < 1000; ++i) append_frame(frames, as_bytes("x"));
+         client.write(frames);
+         dribble(client, framed(std::string(992, 'x')));
+       }},
+      {"padding", 16'000,
+       [](const ForeignClient& client) {
+         SSL_set_block_padding(client.ssl, SSL3_RT_MAX_PLAIN_LENGTH);
+         client.write(framed("x"));
+       }},
+      {"a key update", 8 * kRecordCost,
+       [](const ForeignClient& client) {
+         SSL_key_update(client.ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
+         client.write(framed("x"));
+       }},
+      {"bytes after the end of the channel", 50'000,
+       [](const ForeignClient& client) {
+         SSL_shutdown(client.ssl);
+         BIO_write(SSL_get_wbio(client.ssl), Bytes(50'000).data(), 50'000);
+       }},
+  };
+  const TransportKeyPair keys = new_transport_key_pair();
+  for (const Case& one : cases) {
+    const ForeignClient client(keys.public_key, keys.secret_key);
+    Channel server(Channel::Role::server, ChannelPair::identity(true), [](const auto&) { return true; }, 1 << 20);
+    for (int flight = 0; flight < 2; ++flight) client.exchange(server);
+    BOOST_REQUIRE(server.is_open());
+    one.send(client);
+    const std::size_t overhead = client.overhead_at(server);
+    BOOST_TEST(overhead >= one.at_least, one.name << ": " << overhead);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_frame_that_is_cut_off_is_overhead) {
+  ChannelPair pair;
+  pass(pair.client, pair.server, ByteView(framed(std::string(100'000, 'x'))).first(65'536));
+  BOOST_TEST(pair.server.take_overhead() == 0u);
+  BOOST_TEST(pair.server.take_last_overhead() == 65'536u);
+}
+
+BOOST_AUTO_TEST_CASE(a_handshake_in_many_records_fails) {
+  constexpr std::size_t kHeader = SSL3_RT_HEADER_LENGTH;
+  for (const std::size_t size : {1u, 16u}) {
+    ChannelPair pair(0);
+    const Bytes hello = pair.client.take_output();
+    for (std::size_t at = kHeader; at < hello.size(); at += size) {
+      const ByteView part = ByteView(hello).subspan(at, std::min(size, hello.size() - at));
+      pair.server.arrived(Writer()
+                              .raw(ByteView(hello).first(kHeader - 2))
+                              .u8(0)
+                              .u8(static_cast<std::uint8_t>(part.size()))
+                              .raw(part)
+                              .bytes());
+    }
+    BOOST_TEST(pair.server.is_broken() == (size == 1));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_that_is_too_large_is_refused_by_its_header) {
