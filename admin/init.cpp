@@ -11,6 +11,7 @@
 #include <fstream>
 #include <numeric>
 #include <random>
+#include <sstream>
 
 #include "admin/interrupts.hpp"
 #include "admin/reconfig/change_options.hpp"
@@ -24,6 +25,7 @@
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
+#include "store/files/input_file.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
 
@@ -114,7 +116,7 @@ constexpr const char* kMovedList = "moved";
 void undo_unfinished_init(const std::filesystem::path& fresh) {
   const std::filesystem::path dir = fresh.parent_path();
   if (exists(fresh / "cluster.toml")) {
-    std::ifstream list(fresh / kMovedList);
+    std::istringstream list(read_state_file(fresh / kMovedList));
     for (std::string name; std::getline(list, name);) {
       if (!name.contains('/') && exists(dir / name) && !exists(fresh / name)) rename(dir / name, fresh / name);
     }

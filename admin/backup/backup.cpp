@@ -8,12 +8,12 @@
 
 #include "admin/files.hpp"
 #include "admin/stores/local_stores.hpp"
-#include "admin/stores/proof_file.hpp"
 #include "admin/stores/store_files.hpp"
 #include "audit/export/survivors.hpp"
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/old_copy.hpp"
+#include "store/files/input_file.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/store_guard.hpp"
 
@@ -41,9 +41,10 @@ void expect_valid(const std::string& path, const ExportFile& file, const Chain& 
 }
 
 ExportFile read_unverified(const std::string& path) {
-  const auto bytes = read_proof_file(path, audit::kMaxExportBytes);
-  if (!bytes) throw UserError(fmt::format("{}: {}", path, bytes.error()));
-  auto file = audit::decode_export(*bytes);
+  constexpr InputKind kExport{.name = "an export",
+                              .max_bytes = audit::kMaxExportBytes,
+                              .fix = "name a file that 'breakwater store export' has written"};
+  auto file = audit::decode_export(as_bytes(or_throw(read_input(path, kExport))));
   if (!file) throw UserError(fmt::format("{}: {}", path, file.error()));
   return std::move(*file);
 }

@@ -23,6 +23,7 @@
 #include "node/os/clocks.hpp"
 #include "node/os/replica_lock.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/input_file.hpp"
 #include "store/lmdb/intact_records.hpp"
 #include "store/memory_disk.hpp"
 #include "store/wal/store_guard.hpp"
@@ -270,7 +271,13 @@ WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source
   origin.last_root = last_root_of(file, cluster, program);
   if (store.is_in_place) sign_as_member(file, cluster);
 
-  or_throw(write_new_file(path, audit::encode(file), cluster.dir));
+  const Bytes encoded = audit::encode(file);
+  if (encoded.size() > audit::kMaxExportBytes) {  // no command would read it
+    throw UserError(
+        fmt::format("the export would have more than {}, the limit; stop the replica, and copy its directory",
+                    limit_in_words(audit::kMaxExportBytes)));
+  }
+  or_throw(write_new_file(path, encoded, cluster.dir));
   return {std::move(file), store.directory, store.unreadable};
 }
 

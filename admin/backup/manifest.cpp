@@ -4,8 +4,8 @@
 
 #include <sstream>
 
-#include "admin/stores/proof_file.hpp"
 #include "crypto/hash/digest.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -58,9 +58,11 @@ std::string Manifest::text() const {
 
 // Parses leniently, and then accepts the file only if text() would write exactly the same bytes.
 Manifest read_manifest(const std::string& file) {
-  const auto bytes = read_proof_file(file, kMaxClusterFileBytes);
-  if (!bytes) throw UserError(fmt::format("{}: {}", file, bytes.error()));
-  const std::string text(as_text(*bytes));
+  constexpr InputKind kManifest{.name = "a manifest",
+                                .max_bytes = kMaxClusterFileBytes,
+                                .fix = "give the file from 'breakwater group restore plan'",
+                                .magic = "breakwater-restore "};
+  const std::string text = or_throw(read_input(file, kManifest));
   const std::size_t gap = std::min(text.find("\n\n"), text.size());
   Manifest manifest;
   manifest.toml = text.substr(std::min(gap + 2, text.size()));

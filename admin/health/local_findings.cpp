@@ -6,11 +6,13 @@
 #include <sys/file.h>
 
 #include <fstream>
+#include <sstream>
 
 #include "admin/health/volume.hpp"
 #include "core/text/printable.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -64,7 +66,7 @@ static std::vector<Finding> certificate_findings(const std::filesystem::path& cl
     if (::flock(record.get(), LOCK_SH | LOCK_NB) == 0) continue;  // its gateway has stopped
     std::time_t end = 0;
     std::filesystem::path chain_file;
-    if (!(std::ifstream(file) >> end >> chain_file)) continue;
+    if (!(std::istringstream(read_state_file(file)) >> end >> chain_file)) continue;
     if (std::optional<Finding> finding = certificate_finding(chain_file, end)) {
       findings.push_back(std::move(*finding));
     }

@@ -157,7 +157,9 @@ std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::millisec
 }
 
 std::string last_log_line(const ClusterDir& cluster, ReplicaId id) {
-  std::ifstream in(cluster.replica_dir(id) / "log");
+  constexpr std::streamoff kTailBytes = 64 << 10;  // a log may have any size
+  std::ifstream in(cluster.replica_dir(id) / "log", std::ios::ate);
+  in.seekg(std::max<std::streamoff>(0, in.tellg() - kTailBytes));
   std::string last;
   for (std::string line; std::getline(in, line);) {
     if (!line.empty()) last = line;

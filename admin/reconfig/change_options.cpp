@@ -10,7 +10,6 @@
 #include "admin/process/process.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "admin/reconfig/operator_session.hpp"
-#include "admin/stores/proof_file.hpp"
 #include "core/text/whole_number.hpp"
 #include "crypto/hash/digest.hpp"
 #include "sdk/config/cluster_config.hpp"
@@ -185,7 +184,7 @@ Digest ChangeOptions::digest() const {
   // Hash the requests' content, not their file names: a name may be reused, and another operator may use another name.
   out.u64(requests.size());
   for (const std::string& file : requests)
-    out.fixed(hash("request", read_proof_file(file, kLongestRequestFile).value_or(Bytes())));
+    out.fixed(hash("request", as_bytes(read_input(file, kRequestFile).value_or(""))));
   for (const auto* ids : {&remove, &replace, &rotate, &pardon}) {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);

@@ -27,9 +27,7 @@ class RequestLines {
  public:
   RequestLines(const std::filesystem::path& file, const std::string& cluster, std::string maker)
       : file_(file.string()), maker_(std::move(maker)) {
-    const auto bytes = read_proof_file(file, kLongestRequestFile);
-    if (!bytes) throw UserError(fmt::format("{}: {}", file_, bytes.error()));
-    in_.str(std::string(bytes->begin(), bytes->end()));
+    in_.str(or_throw(read_input(file, kRequestFile)));
     if (text("breakwater-request") != "1") fail();
     const std::string asked = text("cluster");
     if (asked == cluster) return;
@@ -83,8 +81,7 @@ void write_request(const std::filesystem::path& file, const std::string& cluster
 }
 
 bool is_request_for(const std::filesystem::path& file, const PublicKeys& keys) {
-  const Bytes text = read_proof_file(file, kLongestRequestFile).value_or(Bytes());
-  return as_text(text).contains(to_hex(keys.key.view()));
+  return read_input(file, kRequestFile).value_or("").contains(to_hex(keys.key.view()));
 }
 
 Member read_member_request(const std::filesystem::path& file, const std::string& cluster) {

@@ -2,11 +2,12 @@
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
 inline constexpr const char* kNewCluster = "new";  // in place of the id of a group that does not exist yet
-inline constexpr std::size_t kLongestRequestFile = 1024;
+inline constexpr InputKind kRequestFile{"a request file", 1024, "name a file that a 'request' command has written"};
 
 // Lines of the form "NAME VALUE", for people to read. `cluster` is ClusterDir::id(). All functions throw UserError.
 void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member,

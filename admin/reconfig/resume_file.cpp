@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 #include <cstring>
 
-#include "admin/stores/proof_file.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
 Bytes ResumeFile::read() const {
-  constexpr std::size_t kLongest = 65536;
-  const Bytes bytes = read_proof_file(file_, kLongest).value_or(Bytes());
+  const Bytes bytes = to_bytes(read_state_file(file_));
   if (Reader(bytes).fixed<Digest>() != options_digest_) return {};
   return {bytes.begin() + Digest::kSize, bytes.end()};
 }

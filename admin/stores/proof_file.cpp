@@ -5,9 +5,9 @@
 
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 
 #include "store/files/durable_file.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -22,17 +22,11 @@ std::unexpected<std::string> fault(const std::filesystem::path& file, int error)
 }  // namespace
 
 std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& file, std::size_t max) {
-  std::ifstream in(file, std::ios::binary);
-  Bytes bytes;
-  char block[65536];
-  while (in && bytes.size() <= max) {
-    in.read(block, sizeof block);
-    bytes.insert(bytes.end(), block, block + in.gcount());
-  }
-  // If reading stopped before the end, the file is missing, is a directory, or is on a broken disk.
-  if (bytes.size() > max) return std::unexpected("the file is too long to be a proof");
-  if (!in.eof() || in.bad()) return std::unexpected("the file cannot be read");
-  return bytes;
+  const auto content = read_input(file, {"a proof", max, "name a proof"});
+  if (content) return to_bytes(*content);
+  if (!content.error().is_too_large) return std::unexpected("the file cannot be read");
+  return std::unexpected(
+      fmt::format("the file has more than {}, the limit for such a proof; check its name", limit_in_words(max)));
 }
 
 std::expected<void, std::string> can_write_new_file(const std::filesystem::path& file) {

@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// Reads at most `max` bytes. The error says briefly why the file cannot be read, or that it is longer than that.
+// Reads at most `max` bytes. The error is the reason why the file proves nothing, so it does not name the file.
 std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& file, std::size_t max);
 
 // Checks in advance, as far as possible, that the file can be created. The error is one line that includes the fix.

@@ -141,7 +141,7 @@ std::optional<Gap> send_trace(TraceReplay& run, const std::vector<TraceEvent>& e
 }
 
 CommandResult replay(const GlobalOptions& options, const ReplayArguments& arguments) {
-  const CsvFile file = read_csv(arguments.trace);
+  const CsvFile file = read_csv(arguments.trace, kMaxTraceBytes, [](const CsvFile& start) { read_trace(start); });
   const std::vector<TraceEvent> events = read_trace(file);
   parse_capacities(arguments.capacity);  // report a mistake before anything is sent
   const ClusterDir cluster = open_cluster(options.cluster());

@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
 #include "cli/output/printer.hpp"
 #include "core/text/whole_number.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/shipped.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::cli {
 
@@ -54,13 +54,7 @@ void expect_engine_of_mutant(const std::string& mutant, std::string_view engine)
 }
 
 std::string read_scenario_text(const std::string& file) {
-  constexpr std::size_t kMaxBytes = std::size_t{16} << 20;
-  std::ifstream in(file, std::ios::binary);
-  std::string text(kMaxBytes + 1, '\0');
-  in.read(text.data(), std::ssize(text));
-  if (in) throw UserError(fmt::format("{} is larger than 16 MiB; name a scenario file", file));
-  if (!in.eof()) throw UserError(fmt::format("cannot read {}: {}; name a scenario file", file, std::strerror(errno)));
-  return text.substr(0, static_cast<std::size_t>(in.gcount()));
+  return or_throw(read_input(file, {"a scenario", std::size_t{16} << 20, "name a scenario file"}));
 }
 
 std::string read_file_or_shipped(const std::string& word) {

@@ -3,12 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/algorithm/string/trim.hpp>
 #include <boost/tokenizer.hpp>
-#include <fstream>
 
 #include "core/text/printable.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -44,13 +43,8 @@ std::vector<std::string> cells_of(const std::string& record, char separator) {
   return cells;
 }
 
-}  // namespace
-
-UserError CsvFile::error_at(std::size_t line, const std::string& what) const {
-  return UserError(printable(fmt::format("{}:{}: {}", name, line, what)));
-}
-
-CsvFile parse_csv(std::string_view text, const std::string& name) {
+// Unless `is_whole`, the text ends with any line, and may have no complete record.
+CsvFile records_of(std::string_view text, const std::string& name, bool is_whole) {
   CsvFile file{name, {}};
   if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
     throw file.error_at(1, "the file is in UTF-16; save it as CSV in UTF-8");
@@ -75,24 +69,40 @@ CsvFile parse_csv(std::string_view text, const std::string& name) {
     first_line = line + 1;
   }
 
+  if (!is_whole) return file;
   if (is_quoted) throw file.error_at(first_line, "a quote opens in this line, and never closes; close or remove it");
   if (file.records.empty()) throw file.error_at(1, "the file is empty; begin it with the names of its columns");
   return file;
 }
 
-CsvFile read_csv(std::istream& in, const std::string& name) {
-  std::string text;
-  for (std::array<char, 4096> block{}; in.read(block.data(), block.size()) || in.gcount() > 0;)
-    text.append(block.data(), static_cast<std::size_t>(in.gcount()));
-  if (in.bad()) throw UserError(name + ": cannot be read completely; copy it to a disk that works");
-  return parse_csv(text, name);
+}  // namespace
+
+UserError CsvFile::error_at(std::size_t line, const std::string& what) const {
+  return UserError(printable(fmt::format("{}:{}: {}", name, line, what)));
 }
 
-CsvFile read_csv(const std::filesystem::path& file) {
-  if (std::filesystem::is_directory(file)) throw UserError(file.string() + " is a directory; name a CSV file in it");
-  std::ifstream in(file, std::ios::binary);
-  if (!in) throw UserError(file.string() + ": cannot be read; name a CSV file");
-  return read_csv(in, file.string());
+CsvFile parse_csv(std::string_view text, const std::string& name) { return records_of(text, name, true); }
+
+CsvFile read_csv(const std::filesystem::path& file, std::size_t max_bytes,
+                 const std::function<void(const CsvFile&)>& check_start) {
+  constexpr std::ptrdiff_t kMaxCells = 100'000'000;  // even an empty cell takes memory
+  const InputKind kind{.name = "this CSV file",
+                       .max_bytes = max_bytes,
+                       .fix = "name a CSV file",
+                       .fix_if_larger = "check its name, or leave out lines or columns",
+                       .max_line_bytes = std::size_t{64} << 10};
+  const auto check_first_lines = [&](std::string_view start) {
+    const CsvFile first = records_of(start.substr(0, start.find_last_of("\r\n") + 1), file.string(), false);
+    if (check_start && !first.records.empty()) check_start(first);
+  };
+  const std::string text = or_throw(read_input(file, kind, check_first_lines));
+
+  const auto ends_cell = [](char c) { return c == ',' || c == ';' || c == '\t' || c == '\n' || c == '\r'; };
+  if (std::ssize(text) > kMaxCells && std::ranges::count_if(text, ends_cell) > kMaxCells) {
+    throw UserError(printable(fmt::format("{}: it has more than 100,000,000 separators and line ends, the limit; {}",
+                                          file.string(), kind.fix_if_larger)));
+  }
+  return parse_csv(text, file.string());
 }
 
 }  // namespace breakwater

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <filesystem>
-#include <istream>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,8 +28,12 @@ struct CsvFile {
 // The separator is a comma, a semicolon or a tab, whichever the header has most. A byte order mark, blank lines and the
 // kind of line end do not matter. Throws UserError if the text is empty, is UTF-16, or ends inside quotes.
 CsvFile parse_csv(std::string_view text, const std::string& name);
-// These also throw UserError if the input cannot be read to its end.
-CsvFile read_csv(std::istream& in, const std::string& name);
-CsvFile read_csv(const std::filesystem::path& file);
+
+inline constexpr std::size_t kMaxMatrixBytes = std::size_t{4} << 20, kMaxTraceBytes = std::size_t{1} << 30;
+
+// Also throws UserError if the file cannot be read to its end, or exceeds a limit. Before it reads on in a large file,
+// it gives the first records to `check_start`, which throws if they show that the file is a wrong one.
+CsvFile read_csv(const std::filesystem::path& file, std::size_t max_bytes = kMaxMatrixBytes,
+                 const std::function<void(const CsvFile&)>& check_start = {});
 
 }  // namespace breakwater

@@ -10,6 +10,7 @@
 #include "lab/scenario/file/parts.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "replica/engine_descriptor.hpp"
+#include "sdk/config/parse_toml.hpp"
 
 namespace breakwater::scenario {
 
@@ -17,7 +18,6 @@ namespace {
 
 constexpr std::uint32_t kMaxFileReplicas = 31;  // with a second process (twin) each, they still fit a set of 64 bits
 constexpr std::uint64_t kMaxFileSlots = 10'000;
-constexpr std::size_t kMaxLineBytes = 4096;
 
 std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {
   std::vector<TableReader> tables;
@@ -134,22 +134,13 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
   const auto error = [&](std::size_t line, std::string_view what) {
     return std::unexpected(printable(fmt::format("{}:{}: {}", file, line, what)));
   };
-  for (std::size_t line = 1, begin = 0; begin < text.size(); ++line) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
-    if (end - begin > kMaxLineBytes)
-      return error(line, fmt::format("this line has more than {} bytes; split it", kMaxLineBytes));
-    begin = end + 1;
-  }
+  auto root = parse_toml(text);
+  if (!root) return error(root.error().line, root.error().what);
   try {
-    toml::table root = toml::parse(text);
-    migrate(root, options);
-    Scenario scenario = read_scenario(TableReader(root, "the top level"), target, options);
+    migrate(*root, options);
+    Scenario scenario = read_scenario(TableReader(*root, "the top level"), target, options);
     scenario.explanation = leading_comment(text);
     return scenario;
-  } catch (const toml::parse_error& bad) {
-    return error(std::max<std::size_t>(1, bad.source().begin.line),
-                 fmt::format("this is not TOML ({}); write key = value, each key once, with words and ranges in quotes",
-                             bad.description()));
   } catch (const FileError& mistake) {
     return error(mistake.line, mistake.what());
   }

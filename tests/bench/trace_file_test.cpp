@@ -160,25 +160,11 @@ BOOST_AUTO_TEST_CASE(a_missing_file_is_named) {
   });
 }
 
-// Simulates a failing disk. The part that was read must not be accepted as the whole trace.
+// Reading this file fails as a broken disk does. What was read must not be accepted as the whole trace.
 BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_refused) {
-  class FailingDisk : public std::streambuf {
-   public:
-    explicit FailingDisk(std::string text) : text_(std::move(text)) {
-      setg(text_.data(), text_.data(), text_.data() + text_.size());
-    }
-
-   private:
-    int_type underflow() override { throw std::ios_base::failure("error reading the file"); }  // as std::filebuf does
-    std::string text_;
-  };
-  for (const std::string& readable : {std::string(), kHeader, kHeader + kGood}) {
-    FailingDisk disk(readable);
-    std::istream in(&disk);
-    BOOST_CHECK_EXCEPTION(read_csv(in, "t.csv"), UserError, [](const UserError& error) {
-      return std::string(error.what()).starts_with("t.csv: cannot be read completely");
-    });
-  }
+  BOOST_CHECK_EXCEPTION(read_csv("/proc/self/mem"), UserError, [](const UserError& error) {
+    return std::string(error.what()).starts_with("/proc/self/mem: cannot be read completely");
+  });
 }
 
 // A directory opens like a file, and reads as empty.

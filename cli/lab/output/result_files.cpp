@@ -1,9 +1,9 @@
 #include "cli/lab/output/bench_output.hpp"
 
-#include <fstream>
-
 #include "bench/report/report.hpp"
+#include "node/events/parse_json.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::cli {
 
@@ -36,19 +36,19 @@ void add_result_file_options(Subcommand command, ResultFiles& files) {
 }
 
 Json read_result(const std::string& file) {
-  constexpr int kMaxDepth = 16;  // deeper nesting could overflow the stack, because copying JSON recurses
+  constexpr InputKind kResult{"a result of bench", std::size_t{32} << 20,
+                              "save a result with: breakwater bench --json > FILE"};
   const auto wrong = [&](std::string_view what) {
-    return UserError(fmt::format("{}: {}; save a result with: breakwater bench --json > FILE", file, what));
+    return UserError(fmt::format("{}: {}; {}", file, what, kResult.fix));
   };
-  std::ifstream in(file);
-  if (!in || std::filesystem::is_directory(file)) throw wrong("cannot be read");
-  const auto limit_depth = [&](int depth, Json::parse_event_t, Json&) {
-    if (depth > kMaxDepth) throw wrong("is nested too deeply for a result");
-    return true;
+  const auto expect_object = [&](std::string_view start) {
+    const std::size_t first = start.find_first_not_of(" \t\r\n\xEF\xBB\xBF");  // or a byte order mark
+    if (first != std::string_view::npos && start[first] != '{') throw wrong("is not a JSON object");
   };
+  auto parsed = parse_json<Json>(or_throw(read_input(file, kResult, expect_object)));
+  if (!parsed) throw wrong(parsed.error());
 
-  Json result = Json::parse(in, limit_depth, /*allow_exceptions=*/false);
-  if (result.is_discarded()) throw wrong("is not valid JSON");
+  Json result = std::move(*parsed);
   if (!charts::field_at(result, "version").is_string() || !charts::field_at(result, "cases").is_array())
     throw wrong("lacks \"version\" or \"cases\", so it is not a result of bench");
   return result;

@@ -21,7 +21,7 @@ RULE, STEP = "[[rule]]\n", "[[step]]\n"
 BAD_FILES = [
     ("slots = 3\nengine = pbft", 2, "this is not TOML"),
     (RULE + "slot = 3..7", 2, "ranges in quotes"),
-    ("title = '" + "x" * 5000 + "'", 1, "split it"),
+    ("title = '" + "x" * 17000 + "'", 1, "split it"),
     ("slots = 3\nreplica = 4", 2, "did you mean 'replicas'?"),
     ("[[rules]]\naction = 'drop'", 1, "did you mean 'rule'?"),
     ("[rule]\naction = 'drop'", 1, "write [[rule]]"),
