@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
+#include <fstream>
+#include <new>
 #include <nlohmann/json.hpp>
 
 #include "crypto/transport_key.hpp"
@@ -13,6 +16,7 @@
 #include "lab/scenario/shrink.hpp"
 #include "lab/sim/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::scenario {
 
@@ -21,6 +25,7 @@ namespace {
 using gateway::HttpResponse, gateway::Json, gateway::RouteCall;
 
 constexpr rlim_t kMaxProcessorSeconds = 5;         // for a run and its control_of() together
+constexpr rlim_t kMaxRunBytes = rlim_t{1} << 30;   // on top of what the lab itself has
 constexpr std::size_t kMaxAnswerBytes = 16 << 20;  // half of what the server buffers
 
 // Returns the scenario's text without [expect], because the user's edits on the page would make the expectations false.
@@ -99,23 +104,37 @@ std::string play_for_page(const Scenario& scenario) {
                      gateway::serialize(data.event_lines));
 }
 
+// Limits the process of a run. A lower limit that the lab has inherited stays.
+void limit_this_run() {
+  constexpr rlimit kTime{kMaxProcessorSeconds, kMaxProcessorSeconds + 1};
+  ::setrlimit(RLIMIT_CPU, &kTime);
+
+  rlim_t pages = 0;
+  std::ifstream("/proc/self/statm") >> pages;
+  rlimit space{};
+  ::getrlimit(RLIMIT_AS, &space);
+  space.rlim_cur = std::min(space.rlim_cur, pages * static_cast<rlim_t>(::sysconf(_SC_PAGESIZE)) + kMaxRunBytes);
+  ::setrlimit(RLIMIT_AS, &space);
+  // A simulated replica would catch std::bad_alloc and stop, and the run would go on to a false verdict.
+  std::set_new_handler([] { ::_exit(1); });
+}
+
 HttpResponse play_file(const std::string& text) {
   const auto scenario = parse(text, "the scenario", Target::simulator);
   if (!scenario) return gateway::problem(400, "malformed", scenario.error());
 
   const auto played = sim::run_in_child([&] {
     silence_aborts();
-    constexpr rlimit kLimit{kMaxProcessorSeconds, kMaxProcessorSeconds + 1};
-    ::setrlimit(RLIMIT_CPU, &kLimit);
+    limit_this_run();
     return play_for_page(*scenario);
   });
   if (!played) return gateway::unavailable("no_process", played.error());
   if (*played && (*played)->size() <= kMaxAnswerBytes) return {200, "application/json", **played};
   return gateway::problem(
       422, "no_verdict",
-      fmt::format("this run needs more than {} s of processor time, is too long to draw, or fails an assertion; "
-                  "save the file, and play it with 'breakwater scenario run'",
-                  kMaxProcessorSeconds));
+      fmt::format("this run needs more than {} s of processor time or {} of memory, is too long to draw, or fails an "
+                  "assertion; save the file, and play it with 'breakwater scenario run'",
+                  kMaxProcessorSeconds, limit_in_words(kMaxRunBytes)));
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 """The files of the course, and the server of `breakwater lab`."""
 
+import concurrent.futures
+import contextlib
 import json
 import pathlib
 import re
+import resource
 import subprocess
 import sys
 import tempfile
@@ -11,7 +14,7 @@ import urllib.error
 import urllib.request
 
 from lab.pages.page import LESSON_FILES, LESSONS, Lab
-from rig import IS_FULL_TIER, NO_PROXY, PROGRAM, ROOT, SEED, TIMEOUT_S, full_tier, get, run_program
+from rig import IS_FULL_TIER, NO_PROXY, PROGRAM, ROOT, SEED, TIMEOUT_S, full_tier, get, run_program, wait_until
 from rig.refusal import expect_refusal
 
 
@@ -55,7 +58,8 @@ class Lessons(unittest.TestCase):
 class Server(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.url = cls.enterClassContext(Lab()).url
+        cls.lab = cls.enterClassContext(Lab())
+        cls.url = cls.lab.url
         cls.token = re.search(r'"token":"(\w+)"', get(cls.url)[1])[1]
 
     def post(self, text, **headers):
@@ -74,6 +78,28 @@ class Server(unittest.TestCase):
         self.assertEqual(self.post("slots = 2", Authorization="Bearer other")[0], 401)
         self.assertEqual(self.post("slots = 2", Origin="http://other.example"), (403, "foreign_origin"))
         self.assertEqual(get(self.url, Host="other.example")[0], 403)
+
+    def test_a_run_has_a_limit_on_memory_and_ends_there_without_a_verdict(self):
+        lab = self.lab.process.pid
+
+        def limited_run():
+            for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+                with contextlib.suppress(OSError):  # that process has ended
+                    pid, parent = int(stat.parent.name), int(stat.read_text().rpartition(")")[2].split()[1])
+                    if parent == lab and resource.prlimit(pid, resource.RLIMIT_AS)[0] != resource.RLIM_INFINITY:
+                        return pid
+            return None
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(self.post, "replicas = 31\nslots = 10000")
+            wait_until(lambda: answer.done() or limited_run(), "the run has begun")
+            run = limited_run()
+            self.assertIsNotNone(run, "the run had no limit")
+            lab_bytes = int(pathlib.Path(f"/proc/{lab}/statm").read_text().split()[0]) * resource.getpagesize()
+            self.assertAlmostEqual(resource.prlimit(run, resource.RLIMIT_AS)[0] - lab_bytes, 1 << 30, delta=1 << 28)
+            resource.prlimit(run, resource.RLIMIT_AS, (0, 0))  # so that the test need not fill the memory
+            self.assertEqual(answer.result(), (422, "no_verdict"))
+        self.assertEqual(self.post("slots = 2")[0], 200)
 
     def test_a_taken_port_names_the_option(self):
         expect_refusal(run_program("lab", "--listen", self.url.split("/")[2]), "--listen")
