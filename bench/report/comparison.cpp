@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <set>
 
 #include "bench/report/table.hpp"
 #include "core/text/plural.hpp"
@@ -49,11 +51,11 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
                   std::string_view which) {
   constexpr double kMaxOthersShare = 0.1;
   const auto warn = [&](const std::string& what) { warnings.push_back(fmt::format("the {} result {}", which, what)); };
+  std::set<std::string> seen;
+  for (const ComparedFigure& figure : others) seen.insert(figure.name);
   std::vector<std::string> alone;
   for (const ComparedFigure& figure : figures_of(result)) {
-    if (std::ranges::count(others, figure.name, &ComparedFigure::name) == 0 &&
-        std::ranges::count(alone, figure.name) == 0)
-      alone.push_back(figure.name);
+    if (seen.insert(figure.name).second) alone.push_back(figure.name);
   }
   if (!alone.empty()) {
     warnings.push_back(fmt::format("only the {} result has '{}'{}", which, alone.front(),
@@ -87,10 +89,12 @@ std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) 
 Comparison compare_results(const Json& before, const Json& after) {
   Comparison comparison;
   const std::vector<ComparedFigure> old_figures = figures_of(before), new_figures = figures_of(after);
+  std::map<std::pair<std::string, std::string>, const ComparedFigure*> new_by_name;
+  for (const ComparedFigure& is : new_figures) new_by_name.try_emplace({is.name, is.figure}, &is);
   for (const ComparedFigure& was : old_figures) {
-    const auto is = std::ranges::find_if(
-        new_figures, [&](const ComparedFigure& f) { return f.name == was.name && f.figure == was.figure; });
-    if (is == new_figures.end()) continue;
+    const auto found = new_by_name.find({was.name, was.figure});
+    if (found == new_by_name.end()) continue;
+    const ComparedFigure* const is = found->second;
     comparison.differences.push_back({was.name, was.figure, was.value, is->value, std::nullopt});
     if (was.noise && is->noise)
       comparison.differences.back().exceeds_noise = std::abs(std::log(is->value / was.value)) > *was.noise + *is->noise;

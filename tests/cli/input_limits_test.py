@@ -180,6 +180,13 @@ class InputLimits(SharedClusterTest):
                 self.expect_refused(SCENARIO, self.write(f"b = {string}\nc = '{DEEP_KEY}' # {'[' * 99}"), "'b'")
 
     @full_tier
+    def test_results_of_many_cases_are_compared(self):
+        cases = [{"name": str(number), "throughput_per_s": 1} for number in range(60_000)]
+        self.assertEqual(
+            self.run_capped(RESULT, self.write(json.dumps({"version": "1", "cases": cases}))).returncode, 0
+        )
+
+    @full_tier
     def test_a_trace_has_a_limit_on_its_cells(self):
         line = "d,cancel,V,C,1" + "," * 995 + "\n"
         self.expect_refused(TRACE, self.write(TRACE_HEADER + line * 100_000), "100,000,000", seconds=60)
