@@ -492,7 +492,7 @@ const std::string kKeyFiles[] = {
     "ed25519 " + hex_of(1).substr(1) + "g\n" + kTransportLine,
     "ed25519\n" + kTransportLine,
     "Ed25519 " + hex_of(1) + "\n" + kTransportLine,
-    std::string(5000, '\0'),
+    std::string(4000, '\0'),
 };
 
 BOOST_DATA_TEST_CASE(a_malformed_key_is_refused, kKeyFiles, text) {
