@@ -9,6 +9,7 @@
 #include "crypto/transport_key.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/file_modes.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::gateway {
 
@@ -28,11 +29,9 @@ std::expected<void, std::string> make_missing_token_file(const std::filesystem::
 }  // namespace
 
 std::string token_from(const std::filesystem::path& file) {
-  constexpr std::size_t kMinBytes = 16, kMaxBytes = 1024;
+  constexpr std::size_t kMinBytes = 16;
   or_throw(make_missing_token_file(file));
-  const auto bytes = read_proof_file(file, kMaxBytes);
-  if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));
-  std::string token(as_text(*bytes));
+  std::string token = or_throw(read_input(file, {"a token file", 1024, "name a file that holds only the token"}));
   token.erase(token.find_last_not_of(" \r\n") + 1);
   if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
     throw UserError(file.string() +

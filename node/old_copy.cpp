@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
 #include <iterator>
 
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -47,8 +47,7 @@ bool mark_lost_store(const std::filesystem::path& data_dir, std::optional<std::u
 // store with that many holds all that the replica has said. An incomplete or unreadable mark refuses every store.
 std::expected<void, std::string> refuse_replaced_store(const std::filesystem::path& data_dir, const Store& store) {
   if (!std::filesystem::exists(lost_store_mark(data_dir))) return {};
-  std::ifstream file(lost_store_mark(data_dir), std::ios::binary);
-  const std::string mark(std::istreambuf_iterator<char>(file), {});
+  const std::string mark = read_state_file(lost_store_mark(data_dir));
   Reader in(as_bytes(mark));
   if (const std::uint64_t needed = in.u64(); in.finished() && store.head().transactions >= needed) {
     clear_lost_store_mark(data_dir);

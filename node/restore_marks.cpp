@@ -2,10 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
+#include <sstream>
 
 #include "core/text/printable.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater {
 
@@ -33,8 +34,8 @@ std::vector<RestoreMark> restore_marks(const ClusterDir& old, const Digest& exce
 
     std::string group;
     std::uint64_t time = 0;
-    const bool is_read =
-        entry.is_regular_file(is_unreadable) && std::ifstream(entry.path()) >> group >> time && time < INT64_MAX / 4;
+    const bool is_read = entry.is_regular_file(is_unreadable) &&
+                         std::istringstream(read_state_file(entry.path())) >> group >> time && time < INT64_MAX / 4;
     if (is_read && group != old.id()) continue;  // the directory holds another group now
     marks.push_back({entry.path(), printable(name.substr(kRestoredMark.size())), SequenceNumber(is_read ? time : 0)});
   }

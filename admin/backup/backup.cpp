@@ -43,7 +43,8 @@ void expect_valid(const std::string& path, const ExportFile& file, const Chain& 
 ExportFile read_unverified(const std::string& path) {
   constexpr InputKind kExport{.name = "an export",
                               .max_bytes = audit::kMaxExportBytes,
-                              .fix = "name a file that 'breakwater store export' has written"};
+                              .fix = "name a file that 'breakwater store export' has written",
+                              .magic = audit::kExportMagic};
   auto file = audit::decode_export(as_bytes(or_throw(read_input(path, kExport))));
   if (!file) throw UserError(fmt::format("{}: {}", path, file.error()));
   return std::move(*file);

@@ -17,7 +17,7 @@ namespace breakwater::audit {
 
 namespace {
 
-constexpr std::string_view kMagic = "breakwater checkpoint\n";
+constexpr std::string_view kMagic = kExportMagic;
 constexpr std::size_t kMaxEngineBytes = 32;
 constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
 constexpr std::size_t kRecordsPerTransaction = 1000;

@@ -10,6 +10,7 @@
 namespace breakwater::audit {
 
 inline constexpr std::uint32_t kExportFormat = 4;  // of a new export; all earlier formats can be read
+inline constexpr std::string_view kExportMagic = "breakwater checkpoint\n";
 inline constexpr std::size_t kMaxExportBytes = std::size_t{1} << 32;
 
 struct ExportFile {

@@ -2,15 +2,20 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
+#include <sstream>
 
 #include "sdk/config/user_error.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::gateway {
 
 namespace {
 constexpr std::chrono::seconds kWatchedFor{10};
-constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser must hold all of it in memory
+constexpr InputKind kRecording{.name = "a recording",
+                               .max_bytes = std::size_t{128} << 20,  // a browser must hold all of it in memory
+                               .fix = "name a file that 'sim --seed N --trace FILE' has written",
+                               .fix_if_larger = "record less, with 'log --from' or 'sim --commands'",
+                               .max_line_bytes = events::Event::kMaxBytes};
 constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
 }  // namespace
 
@@ -19,20 +24,20 @@ EventBuffer::EventBuffer()
 
 EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
   const std::string name = "--play " + recording.string();
-  std::error_code failure;
-  const std::uintmax_t size = std::filesystem::file_size(recording, failure);
-  std::ifstream in;
-  if (!failure) in.open(recording);
-  if (!in.is_open()) throw UserError(fmt::format("{}: this is not a readable file{}", name, kRecordingHint));
-  if (size > kMaxRecordedBytes)
-    throw UserError(name + ": it has more than 128 MiB; record less, with 'log --from' or 'sim --commands'");
+  const auto event_of = [&](std::string_view line) {
+    auto read = events::read_event(line);
+    if (read) return std::move(read->event);
+    throw UserError(fmt::format("{}: line {} is not an event: {}{}", name, last_ + 1, read.error(), kRecordingHint));
+  };
+  auto text =
+      read_input(recording, kRecording, [&](std::string_view start) { event_of(start.substr(0, start.find('\n'))); });
+  if (!text) throw UserError("--play " + text.error().message);
+  std::istringstream in(std::move(*text));
   bool has_group = false;
   for (std::string line; std::getline(in, line);) {
-    const auto read = events::read_event(line);
-    if (!read)
-      throw UserError(fmt::format("{}: line {} is not an event: {}{}", name, last_ + 1, read.error(), kRecordingHint));
-    has_group |= read->event.type == "group";
-    add(read->event);
+    const events::Event event = event_of(line);
+    has_group |= event.type == "group";
+    add(event);
   }
   if (!has_group) throw UserError(fmt::format("{}: it describes no group{}", name, kRecordingHint));
 }

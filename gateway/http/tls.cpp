@@ -2,14 +2,15 @@
 
 #include <fmt/chrono.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include <fstream>
 #include <utility>
 
 #include "core/assert.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/input_file.hpp"
 
 namespace breakwater::gateway {
 
@@ -18,9 +19,39 @@ namespace {
 UserError certificate_error(const char* option, const std::filesystem::path& file, const char* fix) {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  if (!std::ifstream(file))
-    return UserError(fmt::format("{} {} cannot be read; check its path and its permissions", option, file.string()));
   return UserError(fmt::format("{} {}: {}; {}", option, file.string(), reason != nullptr ? reason : "unusable", fix));
+}
+
+using PemText = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
+PemText read_pem(const char* option, const std::filesystem::path& file) {
+  const auto text = read_input(file, {"a PEM file", std::size_t{1} << 20, "check its path"});
+  if (!text) throw UserError(fmt::format("{} {}", option, text.error().message));
+  PemText pem(BIO_new(BIO_s_mem()), BIO_free);
+  BW_ASSERT(pem != nullptr);
+  BIO_set_mem_eof_return(pem.get(), 0);
+  BIO_write(pem.get(), text->data(), static_cast<int>(text->size()));
+  return pem;
+}
+
+int no_passphrase(char*, int, int, void*) { return -1; }  // a service cannot prompt
+
+bool use_chain(SSL_CTX* context, const PemText& pem) {
+  using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
+  const Certificate own(PEM_read_bio_X509_AUX(pem.get(), nullptr, no_passphrase, nullptr), X509_free);
+  if (!own || SSL_CTX_use_certificate(context, own.get()) != 1) return false;
+  while (const Certificate issuer{PEM_read_bio_X509(pem.get(), nullptr, no_passphrase, nullptr), X509_free}) {
+    if (SSL_CTX_add1_chain_cert(context, issuer.get()) != 1) return false;
+  }
+  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return false;  // which marks the end of the file
+  ERR_clear_error();
+  return true;
+}
+
+bool use_key(SSL_CTX* context, const PemText& pem) {
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(pem.get(), nullptr, no_passphrase, nullptr), EVP_PKEY_free);
+  return key && SSL_CTX_use_PrivateKey(context, key.get()) == 1 && SSL_CTX_check_private_key(context) == 1;
 }
 
 TlsCertificate::Validity validity_of(const SSL_CTX& context) {
@@ -69,12 +100,10 @@ std::shared_ptr<SSL_CTX> TlsCertificate::load() const {
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // thousands of streams are idle most of the time
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return -1; });  // a service cannot prompt
   ERR_clear_error();
-  if (SSL_CTX_use_certificate_chain_file(context.get(), chain_file_.c_str()) != 1)
+  if (!use_chain(context.get(), read_pem("--tls-cert", chain_file_)))
     throw certificate_error("--tls-cert", chain_file_, "give a PEM file with the certificate, and then its issuers");
-  if (SSL_CTX_use_PrivateKey_file(context.get(), key_file_.c_str(), SSL_FILETYPE_PEM) != 1 ||
-      SSL_CTX_check_private_key(context.get()) != 1)
+  if (!use_key(context.get(), read_pem("--tls-key", key_file_)))
     throw certificate_error("--tls-key", key_file_, "give that certificate's key, in PEM and without a passphrase");
   return context;
 }

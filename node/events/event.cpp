@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/assert.hpp"
+#include "node/events/parse_json.hpp"
 #include "sdk/engines.hpp"
 
 namespace breakwater::events {
@@ -122,7 +123,9 @@ std::string line_of(const Event& event, std::uint64_t n) {
 
 std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   if (line.size() > Event::kMaxBytes) return std::unexpected("it is too long");
-  const Json json = Json::parse(line, nullptr, false);
+  const auto parsed = parse_json<Json>(line);
+  if (!parsed) return std::unexpected("it " + parsed.error());
+  const Json& json = *parsed;
   NumberedEvent read{};
   Event& event = read.event;
   if (!json.is_object() || !take_field(json, "n", read.n) || !take_field(json, "t", event.ms) ||

@@ -10,25 +10,25 @@
 
 #include <toml++/toml.h>
 #include <algorithm>
-#include <fstream>
 #include <set>
+#include <sstream>
 #include <thread>
 
 #include "core/text/printable.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
 #include "replica/engine_descriptor.hpp"
+#include "sdk/config/parse_toml.hpp"
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
+#include "store/files/input_file.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
 namespace {
-
-constexpr std::size_t kMaxLineBytes = 16 * 1024;  // checked before the text is parsed
 
 // Reads [protocol]. A setting that the engine does not have counts as an unknown key.
 void read_protocol(const toml::table& table, ClusterConfig& config, std::string& first_error) {
@@ -203,13 +203,8 @@ std::unexpected<ConfigError> error_in(const std::filesystem::path& file, const s
   return std::unexpected(ConfigError{fmt::format("{}: {}", file.string(), what)});
 }
 
-// Call it right after opening `file` has failed. `usual_cause` applies unless the host has run out of something.
-std::unexpected<ConfigError> cannot_open(const std::filesystem::path& file, const char* usual_cause) {
-  const int error = errno;
-  if (!is_transient_errno(error)) return error_in(file, usual_cause);
-  const std::string cause = std::generic_category().message(error);
-  return std::unexpected(
-      ConfigError{fmt::format("{}: cannot be opened ({}); {}", file.string(), cause, fix_for_errno(error)), true});
+std::unexpected<ConfigError> unreadable(const InputError& error) {
+  return std::unexpected(ConfigError{error.message, error.is_transient});
 }
 
 }  // namespace
@@ -265,20 +260,12 @@ const Clients::value_type* ClusterConfig::client_named(const std::string& name) 
 
 std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string& toml_text,
                                                                const std::string& file_name) {
-  for (std::size_t at = 0, line = 1; at < toml_text.size(); ++line) {
-    const std::size_t end = std::min(toml_text.find('\n', at), toml_text.size());
-    if (end - at > kMaxLineBytes) {
-      return std::unexpected(ConfigError{printable(fmt::format("{}:{}: the line is too long", file_name, line))});
-    }
-    at = end + 1;
+  const auto parsed = parse_toml(toml_text);
+  if (!parsed) {
+    return std::unexpected(
+        ConfigError{printable(fmt::format("{}:{}: {}", file_name, parsed.error().line, parsed.error().what))});
   }
-  toml::table root;
-  try {
-    root = toml::parse(toml_text);
-  } catch (const toml::parse_error& error) {
-    return std::unexpected(ConfigError{
-        printable(fmt::format("{}:{}: {}; fix that line", file_name, error.source().begin.line, error.description()))});
-  }
+  const toml::table& root = *parsed;
   ClusterConfig config;
   std::string first_error;
   const toml::table none;
@@ -339,20 +326,10 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
 }
 
 std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesystem::path& file) {
-  std::error_code none;
-  if (std::filesystem::is_directory(file, none)) return error_in(file, "is a directory; name the file in it");
-  std::ifstream in(file);
-  if (!in)
-    return cannot_open(file,
-                       "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'");
-  std::string text;
-  for (char block[65536]; in && text.size() <= kMaxClusterFileBytes;) {
-    in.read(block, sizeof block);
-    text.append(block, static_cast<std::size_t>(in.gcount()));
-  }
-  if (in.bad()) return error_in(file, "cannot be read completely; copy it from another host");
-  if (text.size() > kMaxClusterFileBytes) return error_in(file, "is too large for a cluster.toml");
-  return parse_cluster_config(text, file.string());
+  constexpr InputKind kClusterFile{"a cluster.toml", kMaxClusterFileBytes,
+                                   "check the path (--dir or --roster), or make a cluster with 'breakwater init'"};
+  const auto text = read_input(file, kClusterFile);
+  return text ? parse_cluster_config(*text, file.string()) : unreadable(text.error());
 }
 
 namespace {
@@ -509,8 +486,9 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   struct stat info{};
   if (::stat(file.c_str(), &info) != 0) return error_in(file, "the key is missing; restore it from a copy");
   if (const auto fault = secret_file_fault(file, "key")) return error_in(file, *fault);
-  std::ifstream in(file);
-  if (!in) return cannot_open(file, "the key cannot be read by this user; run this as its owner");
+  const auto text = read_input(file, {"a key file", 4096, "restore the key from a copy"});
+  if (!text) return unreadable(text.error());
+  std::istringstream in(*text);
   std::string word1, seed_hex, word2, transport_hex, rest;
   in >> word1 >> seed_hex >> word2 >> transport_hex;
   const auto seed = from_hex(seed_hex);

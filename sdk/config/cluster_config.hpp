@@ -13,7 +13,8 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{8} << 20;  // 10,000 clients take 3 MiB
+inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{32}
+                                                    << 20;  // 10,000 clients take 3 MiB; the chain grows
 
 // A user's mistake or a broken environment: one line that names the problem and the fix. The exit code is 2.
 struct ConfigError {

@@ -53,6 +53,7 @@ NO_CLOCK = (*PURE, "replica/", "node/")
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
 # Only ReplicaLinks reads a client's transport, because it charges each frame to its sender.
 READS_CLIENT_TRANSPORT = re.compile(r"(?:links|client)\S*transport\(\)\.poll\(|<ClientTransport> \w+;")
+PARSES_TOML = re.compile(r"toml::parse(?:_file)?\([^)]")
 BOOKING_WORD = re.compile(r"(?i)(?<![a-z])(?:booking|desk|suite|voyage)")
 LISTS_OF_ALL_PARTS = ("mutant_list.hpp", "protocol_rules.hpp")  # they only name things, also of the booking service
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
@@ -92,6 +93,8 @@ def violations(root):
             found.append(f"{name} reads a clock: use node/os/clocks.hpp")
         if not name.startswith("net/") and READS_CLIENT_TRANSPORT.search(text):
             found.append(f"{name} reads a client's transport without a budget: use ReplicaLinks")
+        if name != "sdk/config/parse_toml.cpp" and PARSES_TOML.search(text):
+            found.append(f"{name} parses TOML without limits: use parse_toml()")
         if name.startswith("core/") and file.name not in LISTS_OF_ALL_PARTS and (word := BOOKING_WORD.search(text)):
             found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
         found += [

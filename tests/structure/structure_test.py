@@ -52,6 +52,7 @@ class Layering(unittest.TestCase):
             ("node", "auto t = Clock::now();"),
             ("pbft", '#include "core/mutant.hpp"'),
             ("core", "int max_desks;"),
+            ("lab/scenario", "auto root = toml::parse(text);"),
             ("sdk/client", '#include "lab/sim/run.hpp"'),
             ("gateway", '#include "lab/plugins.hpp"'),
             ("cli/commands", '#include "lab/sim/run.hpp"'),
