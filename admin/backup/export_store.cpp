@@ -274,7 +274,8 @@ WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source
   const Bytes encoded = audit::encode(file);
   if (encoded.size() > audit::kMaxExportBytes) {  // no command would read it
     throw UserError(
-        fmt::format("the export would have more than {}, the limit; stop the replica, and copy its directory",
+        fmt::format("the export would have more than {}, the limit; keep a 'store copy' instead, and close voyages "
+                    "that have sailed",
                     limit_in_words(audit::kMaxExportBytes)));
   }
   or_throw(write_new_file(path, encoded, cluster.dir));

@@ -17,7 +17,6 @@ namespace breakwater::audit {
 
 namespace {
 
-constexpr std::string_view kMagic = kExportMagic;
 constexpr std::size_t kMaxEngineBytes = 32;
 constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
 constexpr std::size_t kRecordsPerTransaction = 1000;
@@ -260,7 +259,7 @@ void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& f
 
 Writer encode_unsigned(const ExportFile& file) {
   Writer out;
-  out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
+  out.raw(as_bytes(kExportMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
   out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
   if (file.certificate) encode(out, *file.certificate);
   out.blob(file.slot).u64(file.leaves.size());
@@ -319,7 +318,7 @@ bool is_signed_by_member(const ExportFile& file, const Configuration& configurat
 
 std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   Reader in(bytes);
-  if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
+  if (as_text(in.raw(kExportMagic.size())) != kExportMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
   if (!in.failed() && (format < 1 || format > kExportFormat)) {
     return std::unexpected(

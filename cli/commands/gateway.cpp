@@ -245,8 +245,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
                    "the operator whose key lets callers open and close voyages and suites");
   add_for_bookings("--token-file", a->token_file,
                    "callers need the token in this private file to read and write bookings; a missing file is created "
-                   "(default: gateway-token in the "
-                   "cluster directory)");
+                   "(default: gateway-token in the cluster directory)");
   command.runs([&options, a] { return run_gateway(options, *a); });
 }
 

@@ -49,7 +49,6 @@ CsvFile records_of(std::string_view text, const std::string& name, bool is_whole
   if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
     throw file.error_at(1, "the file is in UTF-16; save it as CSV in UTF-8");
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
-  file.has_last_line_end = text.ends_with('\n') || text.ends_with('\r');
 
   std::string record;
   std::size_t first_line = 1;

@@ -19,7 +19,6 @@ struct CsvFile {
   std::string name;                // for errors
   std::vector<CsvRecord> records;  // never empty; the first is the header
   char separator = ',';
-  bool has_last_line_end = true;  // if not, the file may have been cut short
 
   // "NAME:LINE: what".
   UserError error_at(std::size_t line, const std::string& what) const;

@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{32}
-                                                    << 20;  // 10,000 clients take 3 MiB; the chain grows
+// 10,000 clients take 3 MiB, and the chain grows with each change of the group.
+inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{32} << 20;
 
 // A user's mistake or a broken environment: one line that names the problem and the fix. The exit code is 2.
 struct ConfigError {

@@ -142,12 +142,6 @@ BOOST_DATA_TEST_CASE(a_fault_is_named_by_file_and_line, kFaults, fault) {
   BOOST_TEST(fault_of(fault.text).starts_with(fault.named), fault_of(fault.text));
 }
 
-// A number that lost its last digits is still a number. Only the missing newline reveals the cut.
-BOOST_AUTO_TEST_CASE(a_last_line_that_may_be_cut_is_noticed) {
-  BOOST_TEST(parse_csv(kHeader + "d,cancel,V1,C,1234\n", "t.csv").has_last_line_end);
-  BOOST_TEST(!parse_csv(kHeader + "d,cancel,V1,C,123", "t.csv").has_last_line_end);
-}
-
 BOOST_AUTO_TEST_CASE(quotes_and_backslashes_keep_their_meaning) {
   const CsvFile file = parse_csv(R"("a, ""b""",c\n,5" deck,"")", "t.csv");
   BOOST_TEST(file.records.at(0).cells == (std::vector<std::string>{R"(a, "b")", R"(c\n)", R"(5" deck)", ""}));
