@@ -17,14 +17,32 @@ namespace breakwater::audit {
 
 namespace {
 
+MemberStores readable(const std::map<ReplicaId, AuditedStore>& stores) {
+  MemberStores members;
+  for (const auto& [id, audited] : stores) {
+    if (audited.store != nullptr) members.emplace(id, audited.store);
+  }
+  return members;
+}
+
+// Two empty Raft slots conflict too if their terms differ: no leader can continue both logs.
+Digest decision_of(const StoredSlot& slot) {
+  return slot.commits || slot.batch ? slot.batch_digest() : hash("term", Writer().u64(slot.view.value).take());
+}
+
 class Auditor {
  public:
   Auditor(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
           const std::vector<FormerStore>& former, const UnreadableData& unread)
-      : group_(group), stores_(stores), progress_(progress) {
+      : group_(group),
+        stores_(stores),
+        progress_(progress),
+        recomputation_(group, readable(stores),
+                       {violations_, states_, report_.uncertainties,
+                        [this](ReplicaId id) -> Findings& { return summaries_[id].findings; }}) {
     report_.uncertainties = unread;
     if (group.chain() != nullptr) report_.chain = *group.chain();
-    const FirstState first = report_.chain ? report_.chain->first_state() : FirstState{};
+    const FirstState first = group.first_state();
     report_.slots = first.slot.value;
     report_.from = first.slot.next();
     if (first.slot.value > 0) states_.note(first.slot, first.root, "cluster.toml", false);
@@ -39,9 +57,11 @@ class Auditor {
 
   Report run() {
     list_members();
+    recomputation_.prepare();
     read_all_slots();
     find_lagging_stores();
     find_conflicts();
+    recompute();
     compare_sales();
     compare_certified_states();
     if (group_.ever_signs()) verify_signatures();
@@ -50,6 +70,7 @@ class Auditor {
     compare_roots();
     compare_installed_states();
     compare_abandoned_states();
+    judge_mismatches();
     conclude();
     return std::move(report_);
   }
@@ -92,20 +113,11 @@ class Auditor {
     }
   }
 
-  struct CheckedReplay {
-    Replay replay;
-    OccupancyModel occupancy = {};
-    CallModel calls = {};
-  };
-
   // The members' stores are read last, so that a running learner's store does not seem to be ahead of all of them.
   void read_all_slots() {
-    CheckedReplay shared{Replay(group_)};
     for (const bool is_former : {true, false}) {
       for (const Source& source : sources_) {
-        if (source.is_former != is_former) continue;
-        CheckedReplay own{Replay(group_)};
-        read_slots(source, shared.replay.can_continue_with(*source.store) ? shared : own);
+        if (source.is_former == is_former) read_slots(source, recomputation_.replay_for(*source.store));
       }
     }
   }
@@ -117,8 +129,7 @@ class Auditor {
     if (summary->membership && group_.chain() != nullptr)
       summary->voted_in = voted_in(*store, *summary->membership, *group_.chain()).value_or(std::set<Digest>{});
     note_foreign_reconfigurations(group_, *store, summary->findings);
-    const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
-    const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
+    const SequenceNumber last = last_archived(*store);
     std::uint64_t slots_read = 0;
     const auto visit = [&](const HistorySlot& history) {
       const StoredSlot& slot = history.slot;
@@ -135,9 +146,7 @@ class Auditor {
           last_votes_[vote.signer] = std::max(last_votes_[vote.signer], slot.commits->statement.sequence);
       }
       Decision& decision = decided_[slot.sequence];
-      // Two empty Raft slots conflict too if their terms differ: no leader can continue both logs.
-      const Digest digest =
-          slot.commits || slot.batch ? slot.digest : hash("term", Writer().u64(slot.view.value).take());
+      const Digest digest = decision_of(slot);
       if (history.period.is_unproven_for(id)) {
         decision.from_non_members.emplace(digest, store);
       } else {
@@ -146,28 +155,16 @@ class Auditor {
       }
       if (history.is_superseded && !history.answers)
         summary->last_unknown = std::max(summary->last_unknown, slot.sequence);
-      if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
       if (history.answers) summary->replayed_to = slot.sequence;
-      for (const DoubleSale& sale : note_sales(history, checked.occupancy)) add_double_sale(sale);
-      if (history.answers) note_calls(history, checked.calls);
+      checked.check(history);
       if (history.state) recomputed_.insert(slot.sequence);
       if (history.state) note_state(slot.sequence, *history.state, source);
       if (history.state && !history.is_superseded) summary->states[slot.sequence] = *history.state;
       return true;
     };
-    const HistoryReport history = walk_history(*store, group_, checked.replay, signatures_, summary->findings, visit);
+    const HistoryReport history = walk_history(*store, group_, checked.replay(), signatures_, summary->findings, visit);
     summary->first = history.first;
     if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
-  }
-
-  void note_calls(const HistorySlot& at, CallModel& calls) {
-    if (group_.periods().front().base().value > 0) return;  // the model cannot know the calls before a restore
-    calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service, at.period.replay.execution.version);
-    for (const Application::Answer& answer : *at.answers) {
-      const ClientEntry* const client = at.group.client(answer.request->client);
-      for (const CallViolation& violation : calls.note(answer, client == nullptr ? ClientRole::writer : client->role))
-        report_.call_violations.insert(violation);
-    }
   }
 
   // Finds the stores that end before the longest history. Call it after all stores were read: replicas may be running.
@@ -195,12 +192,6 @@ class Auditor {
     return is_kept || last > group_.latest().base() ? last : SequenceNumber(0);
   }
 
-  void add_double_sale(const DoubleSale& sale) {
-    DoubleSale& known = double_sold_.try_emplace(sale.suite, sale).first->second;
-    known.bookings.insert(sale.bookings.begin(), sale.bookings.end());
-    known.sequence = std::max(known.sequence, sale.sequence);
-  }
-
   void find_conflicts() {
     for (auto& [sequence, decision] : decided_) {
       for (const auto& [digest, store] : decision.from_non_members) {
@@ -213,6 +204,22 @@ class Auditor {
       }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
     }
+  }
+
+  // Executes what the walks have left out, except for slots that were decided twice.
+  void recompute() {
+    report_.knows_service = recomputation_.knows_service();
+    const auto is_decided = [&](const StoredSlot& slot) {
+      const auto found = decided_.find(slot.sequence);
+      if (found == decided_.end()) return false;
+      const Decision& decision = found->second;
+      const Digest digest = decision_of(slot);
+      if (decision.stores.empty()) return decision.from_non_members.contains(digest);
+      return decision.stores.size() == 1 && decision.stores.contains(digest);
+    };
+    std::vector<const Store*> stores(sources_.size());
+    std::ranges::transform(sources_, stores.begin(), &Source::store);
+    report_.recomputed = recomputation_.finish({stores, is_decided, SequenceNumber(report_.slots)});
     decided_.clear();
   }
 
@@ -236,7 +243,7 @@ class Auditor {
     }
     for (auto a = histories.begin(); a != histories.end(); ++a) {
       for (auto b = std::next(a); b != histories.end(); ++b) {
-        for (const DoubleSale& sale : sold_differently(*a, *b)) add_double_sale(sale);
+        for (const DoubleSale& sale : sold_differently(*a, *b)) violations_.add(sale);
       }
     }
   }
@@ -345,6 +352,29 @@ class Auditor {
         else note_state(n, root, source);
       }
     }
+  }
+
+  // Stores hold states only at checkpoints. But running replicas compare their states between checkpoints too, and note
+  // each mismatch. A replica that differs from more peers than may lie is faulty. The booking service gives all other
+  // replicas the recomputed state, so the group tolerates some such replicas. Of another service, that is not known.
+  void judge_mismatches() {
+    const Period& period = group_.latest();
+    const bool is_tolerant = period.signatures && report_.knows_service;
+    const std::size_t tolerated = is_tolerant ? period.signatures->quorums().f : 0;
+    std::vector<std::pair<SequenceNumber, ReplicaId>> faulty;
+    for (const auto& [id, audited] : stores_) {
+      if (audited.store == nullptr || report_.accused.contains(id)) continue;
+      StateMismatches mismatches = state_mismatches(*audited.store, period.name());
+      mismatches.insert(audited.mismatches.begin(), audited.mismatches.end());
+      std::erase_if(mismatches, [&](const auto& with) { return report_.accused.contains(with.first); });
+      if (mismatches.size() > tolerated)
+        faulty.emplace_back(std::ranges::min_element(mismatches, {}, &StateMismatches::value_type::second)->second, id);
+    }
+    if (faulty.size() <= tolerated) return;
+    const auto [slot, id] = std::ranges::min(faulty);
+    report_.states_differ_at = slot;
+    add_uncertainty("replica {} found that its state after slot {} differed from that of another replica", id.value,
+                    slot.value);
   }
 
   void note_state(SequenceNumber n, const Digest& root, const Source& source) {
@@ -480,6 +510,32 @@ class Auditor {
     return is_guaranteed && (report_.to == base || report_.slots == base.value);
   }
 
+  // Lets the verdict begin where the recomputed slots do that lead to its last slot. Returns false if there are none.
+  bool exclude_slots_not_recomputed() {
+    report_.compared_from = report_.from;
+    const auto run = std::ranges::find_if(report_.recomputed, [&](const RecomputedSlots& slots) {
+      return slots.after <= report_.to && report_.to <= slots.to;
+    });
+    if (run == report_.recomputed.end()) return false;
+    report_.from = std::max(report_.from, run->after.next());
+    return true;
+  }
+
+  void add_lack_of_recomputation() {
+    const auto later = std::ranges::upper_bound(report_.recomputed, report_.to, {}, &RecomputedSlots::after);
+    if (later != report_.recomputed.end()) {
+      add_uncertainty(
+          "the slots up to {} cannot be executed again, so their results are not checked; audit again when every "
+          "replica has executed slot {}",
+          report_.to.value, later->after.value);
+    } else {
+      add_uncertainty(
+          "the slots up to {} cannot be executed again, so their results are not checked: the archives lead there "
+          "neither from the first slot, nor from a checkpoint that {}; audit again after the next checkpoint",
+          report_.to.value, group_.latest().signatures ? "a quorum has signed" : "is equal in all stores");
+    }
+  }
+
   void conclude() {
     for (const auto& [id, summary] : summaries_) {
       for (std::string& line : summary.findings.lines()) report_.damage.push_back({id, std::move(line)});
@@ -487,7 +543,8 @@ class Auditor {
     for (const StoreSummary& summary : former_summaries_) {
       for (std::string& line : summary.findings.lines()) report_.former_damage.push_back(std::move(line));
     }
-    for (auto& [suite, sale] : double_sold_) report_.double_sold.push_back(std::move(sale));
+    for (auto& [suite, sale] : violations_.double_sold) report_.double_sold.push_back(std::move(sale));
+    report_.call_violations = std::move(violations_.calls);
     // The audit needs the decisions of every member that may be honest.
     for (const ReplicaId member : group_.members()) {
       const std::string name = fmt::format("replica {}", member.value);
@@ -506,22 +563,26 @@ class Auditor {
       add_uncertainty("replica {} voted on a slot that no store here holds", store.replica.value);
     }
     find_range();
-    // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
-    report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
+    if (recomputation_.has_reached_end()) report_.to = std::min(report_.to, report_.recomputed.back().to);
     const bool stores_overlap = report_.from <= report_.to;
     exclude_coverage_gaps();
-    if (report_.slots > group_.periods().front().base().value && report_.to < report_.from &&
-        !(stores_overlap && has_just_begun())) {
+    const bool has_no_common_slot = report_.slots > group_.periods().front().base().value &&
+                                    report_.to < report_.from && !(stores_overlap && has_just_begun());
+    if (has_no_common_slot) {
       add_uncertainty(
           "these stores have no slot in common that can be compared; audit again when every replica has "
           "executed slot {}",
           report_.from.value);
     }
+    const bool is_recomputed = exclude_slots_not_recomputed();
+    // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
+    report_.sales_are_known = is_one_history() && is_recomputed;
+    if (!is_recomputed && !has_no_common_slot) add_lack_of_recomputation();
     if (exceeds_fault_bound_) {
       add_uncertainty("more replicas are convicted than the group can tolerate");
     }
-    report_.states_differ_at = states_.differ_at();
-    if (report_.states_differ_at) {
+    if (states_.differ_at()) {
+      report_.states_differ_at = states_.differ_at();
       add_uncertainty("the stores hold different states of one checkpoint: see {}", states_.differing_stores());
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
@@ -558,13 +619,13 @@ class Auditor {
   std::vector<Source> sources_;  // every store that can be read
   std::map<SequenceNumber, Decision> decided_;
   std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
-  std::map<SuiteId, DoubleSale> double_sold_;
+  Violations violations_;
   std::set<const Store*> disputed_;  // non-members' stores whose unsigned slots differ from another store
   StateComparator states_;
   SequenceNumber last_unconfirmed_;      // the last slot of an abandoned state that nothing can be compared with
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
   bool exceeds_fault_bound_ = false;
-  SequenceNumber recomputed_to_;  // the last slot that any store's replay from slot 1 has reached
+  Recomputation recomputation_;
 };
 
 }  // namespace

@@ -3,9 +3,9 @@
 
 #include "audit/coverage.hpp"
 #include "audit/history.hpp"
-#include "audit/models/calls.hpp"
-#include "audit/models/occupancy.hpp"
+#include "audit/recomputation.hpp"
 #include "audit/signatures.hpp"
+#include "replica/state_mismatches.hpp"
 
 namespace breakwater::audit {
 
@@ -14,10 +14,11 @@ struct AuditedStore {
   AuditedStore(const Store* s = nullptr, std::vector<std::string> found = {}) : store(s), problems(std::move(found)) {}
   const Store* store;                 // null if the store cannot be read
   std::vector<std::string> problems;  // found by checking its file or its records, one line each
+  StateMismatches mismatches;         // those of its running replica, which the store may not have yet
 };
 
 enum class Verdict {
-  safe,           // the stores show that nothing was decided twice; nor sold twice, if Report::sales_are_known
+  safe,           // the stores show that nothing was decided twice or sold twice, from Report::from to Report::to
   violated,       // the stores prove that a guarantee was broken
   indeterminate,  // neither is proven: missing data may hide a violation
 };
@@ -73,12 +74,15 @@ struct Report {
   Verdict verdict = Verdict::safe;
   std::vector<std::string> uncertainties;    // why the verdict is not "safe"; empty unless indeterminate
   std::uint64_t slots = 0;                   // the last slot of the longest history in a member's store
-  SequenceNumber from{1};                    // every slot from here on was compared in all stores that have it
+  SequenceNumber compared_from{1};           // every slot from here on was compared in all stores that have it
+  SequenceNumber from{1};                    // the verdict's first slot: later, if the recomputed slots begin later
   SequenceNumber to;                         // the last slot that was compared; 0 when there are no slots
   std::vector<LaggingStore> lagging_stores;  // why `to` is less than the last slot
   std::vector<CoverageGap> coverage_gaps;    // why `from` may be later than slot 1
   std::vector<FaultBoundExceeded> fault_bound_exceeded;  // these also move `from` to a later slot
-  bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
+  std::vector<RecomputedSlots> recomputed;               // in order
+  bool sales_are_known = false;  // true if there is one history, and it was recomputed from `from` to `to`
+  bool knows_service = true;     // false for a service of one's own, whose rules the audit does not check
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
   std::vector<DoubleSale> double_sold;
@@ -90,7 +94,7 @@ struct Report {
   std::set<ReplicaId> accused_before;               // convicted in an ended configuration, whose keys may have leaked
   std::set<ReplicaId> liars;                        // convicted members that count against the latest fault bound
   std::optional<SequenceNumber> common_checkpoint;  // the highest checkpoint whose root all compared stores hold
-  std::optional<SequenceNumber> states_differ_at;   // the first checkpoint of which stores hold different states
+  std::optional<SequenceNumber> states_differ_at;   // the first slot after which states are known to differ
   std::vector<Damage> damage;                       // found in the members' present stores
   std::set<ReplicaId> missing;                      // members without a store here
   std::vector<std::string> former_damage;           // in the members' earlier stores, one line each
@@ -127,6 +131,9 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // An ended configuration must meet the same conditions. If it does not, the verdict covers only the slots after its
 // end, because a lost disk or a leaked old key must not spoil all later audits. Just after a reconfiguration, the
 // verdict may therefore cover no slots.
+//
+// The verdict covers only slots that were executed again (audit/recomputation.hpp). If they begin after a checkpoint,
+// it also covers the state of that checkpoint, and then it may cover no slots.
 Report run_audit(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
                  const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {});
 

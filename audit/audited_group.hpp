@@ -48,6 +48,7 @@ class AuditedGroup {
   // Returns the period whose configuration has this digest as its name, or null.
   const Period* named(const Digest& name) const;
   const Chain* chain() const;  // may be null
+  FirstState first_state() const { return chain() == nullptr ? FirstState{} : chain()->first_state(); }
   bool has_changed() const { return periods_.size() > 1; }
   bool ever_signs() const;
   // The members of the latest configuration, without the vacant places.

@@ -5,6 +5,7 @@
 
 #include "audit/first_state.hpp"
 #include "booking/state_events.hpp"
+#include "replica/leaf_keys.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
 
@@ -16,7 +17,7 @@ Replay::Replay(const AuditedGroup& group)
       machine_(group.make_service()),
       clients_(initial_roster(group.latest().replay.roster.group(), group.latest().replay.roster.clients())),
       application_(*machine_, clients_, group.periods().front().replay.execution),
-      first_(group.chain() == nullptr ? FirstState{} : group.chain()->first_state()),
+      first_(group.first_state()),
       has_first_state_(first_.slot.value == 0) {}
 
 bool Replay::begin_at(SequenceNumber n, const Store& store) {
@@ -25,18 +26,47 @@ bool Replay::begin_at(SequenceNumber n, const Store& store) {
 
   const std::optional<Leaves> leaves = first_leaves_in(store, first_);
   if (!leaves) return false;
-  const auto load = [&](const auto& leaf) { return application_.load(leaf.first, leaf.second); };
-  if (!std::ranges::all_of(*leaves, load) || !application_.finish_loading()) {
+  const auto loads = [&](const auto& leaf) { return load(leaf.first, leaf.second); };
+  if (!std::ranges::all_of(*leaves, loads) || !application_.finish_loading()) {
     application_.clear();
+    earlier_calls_ = {};
     return false;
   }
 
-  if (const auto* const bookings = dynamic_cast<const booking::BookingMachine*>(machine_.get())) {
-    booking::StateEvents events(*bookings);
+  if (bookings() != nullptr) {
+    booking::StateEvents events(*bookings());
     while (auto event = events.next()) inherited_.push_back(std::move(*event));
   }
   has_first_state_ = true;
   return true;
+}
+
+Replay::Loaded Replay::begin_after(const FirstState& checkpoint, const FrozenRecords& leaves) {
+  first_ = checkpoint;
+  enter(group_.of_slot(checkpoint.slot));
+  bool are_in_place = true, do_decode = true;
+  const auto scanned = leaves.scan({}, [&](ByteView stored, ByteView value) {
+    // The root would not show a key that a forged store has in two buckets.
+    const ByteView key = leaf_key(stored);
+    are_in_place = !key.empty() && is_in_bucket(stored, state_bucket(key));
+    if (are_in_place && !load(key, value)) do_decode = false;
+    return are_in_place;
+  });
+  if (!scanned.value_or(false) || !are_in_place) return Loaded::another_state;
+
+  const bool is_sound = do_decode && application_.finish_loading();
+  if (application_.root() != checkpoint.root) return Loaded::another_state;
+  has_first_state_ = is_sound;
+  return is_sound ? Loaded::whole : Loaded::contradictory;
+}
+
+const booking::BookingMachine* Replay::bookings() const {
+  return dynamic_cast<const booking::BookingMachine*>(machine_.get());
+}
+
+void Replay::enter(const Period& period) {
+  if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
+    application_.enter(*period.chain_entry);
 }
 
 bool Replay::can_continue_with(const Store& store) const {
@@ -48,7 +78,7 @@ bool Replay::can_continue_with(const Store& store) const {
   if (!read || !agrees) return false;
   read = store.scan(Table::archive, {}, [&](ByteView key, ByteView record) {
     const SequenceNumber n = sequence_of_key(key).value_or(SequenceNumber(0));
-    if (n > first_.slot.plus(batches_.size())) return false;
+    if (n > last()) return false;
     const std::optional<StoredSlot> slot = group_.of_slot(n).replay.format.decode_slot(record);
     return agrees = slot && agrees_with(*slot);
   });
@@ -63,12 +93,11 @@ bool Replay::agrees_with(const StoredSlot& slot) const {
 Replay::AppliedSlot Replay::apply(const StoredSlot& slot, bool wants_state) {
   const SequenceNumber n = slot.sequence;
   AppliedSlot outcome;
-  if (n > first_.slot.plus(batches_.size())) {
+  if (n > last()) {
     outcome.inherited = std::exchange(inherited_, {});
     batches_.push_back(slot.batch_digest());
     const Period& period = group_.of_slot(n);
-    if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
-      application_.enter(*period.chain_entry);
+    enter(period);
     const bool is_checkpoint = n.value % period.replay.execution.checkpoint_interval == 0;
     outcome.answers = application_.apply({n, slot.view, slot.batch, is_checkpoint});
     const bool is_last = (period.end != nullptr && period.end->slot == n) || application_.group().end() == n;

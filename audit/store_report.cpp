@@ -130,13 +130,22 @@ std::optional<Certificate> verified_stable_certificate(const Store& store, const
   return stable && period.signatures->certifies_checkpoint(*stable) ? stable : std::nullopt;
 }
 
-bool begins_with_the_first_slot(const Store& store, SequenceNumber base) {
-  bool is_first = false;
+SequenceNumber first_archived(const Store& store) {
+  SequenceNumber first;
   const auto read = store.scan_keys(Table::archive, [&](ByteView key) {
-    is_first = sequence_of_key(key) == base.next();
+    first = sequence_of_key(key).value_or(SequenceNumber());
     return false;
   });
-  return read && is_first;
+  return read ? first : SequenceNumber();
+}
+
+SequenceNumber last_archived(const Store& store) {
+  const Bytes key = store.last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
+  return sequence_of_key(key).value_or(SequenceNumber());
+}
+
+bool begins_with_the_first_slot(const Store& store, SequenceNumber base) {
+  return first_archived(store) == base.next();
 }
 
 std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group) {

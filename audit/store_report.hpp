@@ -32,6 +32,9 @@ struct StoreEnd {
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
 std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group);
+// The first and the last slot of the archive; 0 if it is empty or cannot be read.
+SequenceNumber first_archived(const Store& store);
+SequenceNumber last_archived(const Store& store);
 // Whether the archive begins with the group's first slot, the one after `base`. False if the archive cannot be read.
 bool begins_with_the_first_slot(const Store& store, SequenceNumber base);
 

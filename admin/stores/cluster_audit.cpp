@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "admin/files.hpp"
+#include "admin/health/disputes.hpp"
 #include "admin/process/process.hpp"
 #include "admin/stores/local_stores.hpp"
 #include "admin/stores/proof_file.hpp"
@@ -129,6 +130,18 @@ Chain latest_chain(Chain chain, const std::vector<StoreLocation>& locations) {
   return chain;
 }
 
+// Asks the running replicas for their states. They compare those themselves, but save a mismatch only a moment later.
+void add_present_mismatches(const ClusterDir& cluster, const Configuration& latest,
+                            std::map<ReplicaId, audit::AuditedStore>& stores, audit::UnreadableData& unread) try {
+  if (std::ranges::none_of(stores, [&](const auto& store) { return is_running(cluster, store.first); })) return;
+  const Disputes disputes(ask_group(cluster, std::chrono::seconds(2), true), latest);
+  for (const auto& [pair, slot] : disputes.states) {
+    if (stores.contains(pair.first)) stores.at(pair.first).mismatches.emplace(pair.second, slot);
+  }
+} catch (const UserError& error) {
+  unread.push_back(fmt::format("the states of the running replicas are not compared: {}", error.what()));
+}
+
 // Audits the stores, and extends `chain` by the reconfigurations that they prove. Returns nothing if the group was
 // reconfigured during the audit, because its newest slots then looked like damage; the caller tries again.
 std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain, const audit::OnProgress& progress,
@@ -163,6 +176,7 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
     }
   }
   if (present.empty()) throw without_stores(cluster);
+  if (!program.books()) add_present_mismatches(cluster, chain.latest().configuration, present, unread);
   audit::Report report = audit::run_audit(group, present, progress, former, unread);
   chain = latest_chain(std::move(chain), locations);
   if (chain.latest().name != group.latest().name()) return std::nullopt;

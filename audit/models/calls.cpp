@@ -39,6 +39,22 @@ void CallModel::forget(const CallId& id) {
   by_allowed_us_.erase({known.mapped().allowed_us, known.key()});
 }
 
+// Takes over what the first state knows of this call. Returns false if the attempt cannot be judged, because a restore
+// has barred the call without knowing its outcome.
+bool CallModel::inherit(const CallId& id, const CallHeader& header, CallStatus status) {
+  if (status == CallStatus::deadline_too_far && earlier_->was_too_far(id.first, header))
+    refused_deadlines_.emplace(header.deadline.value, id);
+  const auto outcome = calls_.contains(id) ? std::nullopt : earlier_->find(id.first, header);
+  if (!outcome) return true;
+
+  const auto& [fingerprint, result, expiry] = *outcome;
+  if (result.status == CallStatus::too_old) return status != CallStatus::too_old && status != CallStatus::key_reused;
+  const bool ran = result.status != CallStatus::deadline_passed;
+  const std::optional<Digest> results = ran ? std::optional(digest_of_parts(result.results)) : std::nullopt;
+  if (now_ <= expiry) keep(id, {fingerprint, results, result.slot, expiry.value, expiry.value});
+  return true;
+}
+
 std::vector<CallViolation> CallModel::note(const Application::Answer& answer, ClientRole role) {
   std::vector<CallViolation> violations;
   const auto decoded = decode_commands(answer.request->body);
@@ -60,8 +76,9 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     const bool ran = result->status == CallStatus::executed;
     if (ran && header->deadline != AgreedTime() && header->deadline < now_) report("executed after its deadline");
     if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
+    if (earlier_ != nullptr && !inherit({client, header->key}, *header, result->status)) continue;
     const std::span<const Bytes> own_results = std::span(results).subspan(first, header->commands);
-    const Attempt attempt{digest_of_parts(commands.subspan(first, header->commands)),
+    const Attempt attempt{fingerprint_of(commands.subspan(first, header->commands)),
                           ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_};
     if (const auto wrong = note_attempt({client, header->key}, attempt, header->deadline, *result)) report(*wrong);
   }

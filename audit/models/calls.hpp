@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "audit/models/earlier_calls.hpp"
 #include "breakwater/state_machine.hpp"
 #include "core/sessions/call.hpp"
 #include "crypto/hash/digest.hpp"
@@ -31,6 +32,9 @@ struct CallViolation {
 // It does not check the size of the replicas' table of calls. Calls of a read-only client may run again. One thread.
 class CallModel {
  public:
+  // `earlier` holds the calls of the state at which the history begins, if it has any. It must outlive the model.
+  explicit CallModel(const EarlierCalls* earlier = nullptr) : earlier_(earlier) {}
+
   // Sets the number, the agreed time, the settings and the protocol version of the next slot.
   void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
                std::uint32_t version = kLatestProtocolVersion);
@@ -49,10 +53,12 @@ class CallModel {
 
   std::optional<std::string> note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,
                                           const CallResult& result);
+  bool inherit(const CallId& id, const CallHeader& header, CallStatus status);
   void keep(const CallId& id, const Attempt& outcome);
   void forget(const CallId& id);
   static std::optional<std::string> compare(const Attempt& first, const Attempt& attempt, const CallResult& result);
 
+  const EarlierCalls* earlier_;
   SequenceNumber sequence_;
   AgreedTime now_;
   bool keeps_deadlines_ = true, always_renews_ = true;

@@ -33,7 +33,7 @@ struct DoubleSale {
 // out itself. If the service gave the suite to another booking, that shows as a double sale. One thread.
 class OccupancyModel {
  public:
-  // Takes the first state of a restored group, as booking::StateEvents describes it. Call it before any result.
+  // Takes the state at which the history begins, as booking::StateEvents describes it. Call it before any result.
   void inherit(const booking::Event& event);
   // Sets the agreed time of the next slot, and frees the expired holds.
   void at_time(AgreedTime now);

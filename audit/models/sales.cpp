@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "booking/booking_machine.hpp"
 #include "core/mutant.hpp"
 #include "core/sessions/call.hpp"
 
@@ -33,6 +34,28 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occu
         twice.push_back({sale.suite, sale.bookings, slot.slot.sequence});
     });
   }
+  return twice;
+}
+
+std::vector<DoubleSale> double_sales_in(const booking::BookingMachine& state) {
+  using namespace booking;
+  const Inventory& inventory = state.inventory();
+  const Bookings& bookings = state.bookings();
+  std::map<VoyageIndex, std::vector<std::optional<BookingRow>>> holders;  // by voyage, then by suite
+  std::vector<DoubleSale> twice;
+  bookings.table().for_each([&](BookingRow row) {
+    const Booking booking = bookings.at(row);
+    if (booking.state == BookingState::expired || booking.state == BookingState::waiting) return;
+    for (const Leg& leg : booking.legs) {
+      if (!inventory.has(leg.voyage) || leg.suite >= inventory.voyage(leg.voyage).size()) continue;
+      const Voyage& voyage = inventory.voyage(leg.voyage);
+      std::optional<BookingRow>& holder = holders.try_emplace(leg.voyage, voyage.size()).first->second[leg.suite];
+      if (!holder) holder = row;
+      if (holder == row) continue;
+      twice.push_back({{voyage.name(), std::string(voyage.suite_name(leg.suite))},
+                       {BookingId(bookings.id_at(*holder)), booking.id}});
+    }
+  });
   return twice;
 }
 

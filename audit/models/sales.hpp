@@ -18,6 +18,10 @@ void for_each_executed(const Application::Answer& answer,
 std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occupancy,
                                    const std::function<void()>& before_command = {});
 
+// Returns the suites that several bookings of this state have. It reads only the bookings' own records, so it also
+// works on a state that the machine has refused to load.
+std::vector<DoubleSale> double_sales_in(const booking::BookingMachine& state);
+
 // Every sale of one history, the cancelled ones included. One thread.
 class SalesHistory {
  public:

@@ -94,6 +94,16 @@ const char* name_of(audit::CoverageGap::Why why) {
   return "ends early";
 }
 
+Json recomputed_json(const audit::Report& report) {
+  Json runs = Json::array();
+  for (const audit::RecomputedSlots& run : report.recomputed) {
+    runs.push_back({{"checkpoint", run.is_from_checkpoint ? Json(run.after.value) : Json()},
+                    {"from", run.after.next().value},
+                    {"to", run.to.value}});
+  }
+  return runs;
+}
+
 Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& files) {
   const Configuration& latest = latest_of(report);
   Json coverage_gaps = Json::array(), fault_bound_exceeded = Json::array();
@@ -133,6 +143,8 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"slots", report.slots},
       {"from", report.from.value},
       {"to", report.to.value},
+      {"compared_from", report.compared_from.value},
+      {"recomputed", recomputed_json(report)},
       {"unknown_decisions", std::move(coverage_gaps)},
       {"fault_bound_exceeded", std::move(fault_bound_exceeded)},
       {"conflicts", conflicts_json(report)},
@@ -161,17 +173,43 @@ bool covers_only_some_slots(const audit::Report& report) {
   return report.from.value > 1 || report.to.value < report.slots;
 }
 
+std::string slots_in_words(SequenceNumber from, SequenceNumber to) {
+  return from == to ? fmt::format("slot {}", to.value) : fmt::format("slots {} to {}", from.value, to.value);
+}
+
+// Says where no suite was sold twice, if that is not the whole history.
+std::string scope_of_sales(const audit::Report& report) {
+  if (!report.uncertainties.empty()) return " in the recomputed slots";
+  const auto begins_verdict = [&](const audit::RecomputedSlots& run) {
+    return run.after.next() == report.from && run.is_from_checkpoint;
+  };
+  if (std::ranges::any_of(report.recomputed, begins_verdict)) {
+    return fmt::format(" in the state of checkpoint {}{}", report.from.value - 1,
+                       report.to < report.from ? "" : ", or in these slots");
+  }
+  if (report.to < report.from) return " in the recomputed slots";
+  return covers_only_some_slots(report) ? " in these slots" : "";
+}
+
 void add_sales_check(Lines& text, const audit::Report& report) {
   const bool do_histories_differ =
       !report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at;
-  if (do_histories_differ) {
+  if (!report.knows_service) {
+    text.add("  the audit knows no rule of this service, so it checks only that the replicas agree");
+  } else if (do_histories_differ) {
     text.add("  the histories differ, so there may be double sales that these stores do not show");
   } else if (!report.sales_are_known) {
-    text.add("  no store here has the whole history of this group, so the sales are not recomputed");
+    text.add("  not all sales are recomputed, so there may be double sales that the audit does not show");
   } else if (report.double_sold.empty()) {
-    const bool is_uncertain = !report.uncertainties.empty() || report.to < report.from;
-    const char* const scope = covers_only_some_slots(report) ? " in these slots" : "";
-    text.add("  no suite was sold twice{}", is_uncertain ? " in these stores" : scope);
+    text.add("  no suite was sold twice{}", scope_of_sales(report));
+  }
+}
+
+void add_recomputed(Lines& text, const audit::Report& report) {
+  for (const auto& [after, to, is_from_checkpoint] : report.recomputed) {
+    const std::string start = is_from_checkpoint ? fmt::format(", from the state of checkpoint {}", after.value) : "";
+    if (to > after) text.add("  recomputed: {}{}", slots_in_words(after.next(), to), start);
+    else if (is_from_checkpoint) text.add("  checked: the state of checkpoint {}, which no slot follows", after.value);
   }
 }
 
@@ -194,10 +232,10 @@ void add_store_checks(Lines& text, const audit::Report& report) {
     text.add("  a former store is damaged, and may have held slots that contradict the others: {}", printable(line));
   for (const SequenceNumber n : report.checkpoints_in_conflict)
     text.add("  a quorum certified another state at checkpoint {}", n.value);
-  if (report.states_differ_at) text.add("  state digests DIFFER at checkpoint {}", report.states_differ_at->value);
+  if (report.states_differ_at) text.add("  state digests DIFFER after slot {}", report.states_differ_at->value);
   else if (report.common_checkpoint)
     text.add("  state digests equal at checkpoint {}", report.common_checkpoint->value);
-  else text.add("  the stores have no common checkpoint, so their states are not compared");
+  else text.add("  the stores have no checkpoint in common");
 
   for (const audit::Damage& d : report.damage) text.add("  replica {}: {}", d.replica.value, printable(d.what));
   for (const ReplicaId id : report.missing) text.add("  replica {} has no store here", id.value);
@@ -205,8 +243,12 @@ void add_store_checks(Lines& text, const audit::Report& report) {
     text.add("  to fetch a store, run this on its host: breakwater store copy --id N stores");
 }
 
-// Explains why the verdict leaves out the slots before a reconfiguration.
+// Explains why the verdict leaves out the slots before a checkpoint or a reconfiguration.
 void add_not_covered(Lines& text, const audit::Report& report) {
+  if (report.compared_from < report.from) {
+    text.add("  not covered: {}, which the audit could compare, but not recompute",
+             slots_in_words(report.compared_from, SequenceNumber(report.from.value - 1)));
+  }
   for (const audit::CoverageGap& gap : report.coverage_gaps) {
     text.add(
         "  not covered: slots 1 to {0}, because the store that replica {1} used in configuration {2} {3}; if {4} "
@@ -309,6 +351,7 @@ CommandResult audit_result(const audit::Report& report, const std::vector<Eviden
   add_violations(text, report);
   add_sales_check(text, report);
   add_signature_check(text, report);
+  add_recomputed(text, report);
   add_store_checks(text, report);
   add_accountability(text, report);
   add_convicted(text, report);
@@ -329,13 +372,16 @@ CommandResult audit_cluster(const GlobalOptions& options) {
   line.reset();
 
   std::vector<EvidenceFile> evidence;
+  std::vector<Gap> gaps;
   try {
     evidence = write_evidence(cluster, report);
   } catch (const std::runtime_error& error) {  // the verdict is still valid
-    warn("the evidence is not written to files: {}", error.what());
+    gaps.push_back({"evidence_not_written", fmt::format("the evidence is not written to files: {}", error.what())});
     for (const EvidenceSummary& e : report.evidence) evidence.push_back({e, {}});
   }
-  return audit_result(report, evidence, cluster);
+  CommandResult result = audit_result(report, evidence, cluster);
+  result.gaps = std::move(gaps);
+  return result;
 }
 
 }  // namespace

@@ -171,7 +171,10 @@ ContrastResult result_in(const ChainEntry& entry, SequenceNumber last, const aud
     result.accused.insert(evidence.accused());
     result.proofs.emplace(evidence.kind);
   }
-  result.safe = result.double_sold.empty() &&
+  const auto covers_slots = [&](const audit::RecomputedSlots& run) {
+    return run.after <= entry.base && run.to >= last;
+  };
+  result.safe = result.double_sold.empty() && std::ranges::any_of(report.recomputed, covers_slots) &&
                 std::ranges::none_of(report.conflicts, is_in_slots, &audit::Conflict::sequence) &&
                 std::ranges::none_of(report.checkpoints_in_conflict, is_in_slots) && report.damage.empty() &&
                 report.missing.empty() && report.signatures.requests_forged == 0;

@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_state_that_was_installed_and_replaced_is_compared_too) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
+BOOST_AUTO_TEST_CASE(without_a_state_the_slots_after_a_gap_are_not_safe) {
   AuditRig cluster;
   for (const std::uint64_t n : {2, 7}) cluster.decide(n, nullptr);
   for (std::uint32_t id = 0; id < kReplicas; ++id) {
@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
     cluster[id].put(Table::meta, to_bytes("checkpoint"), Writer().u64(6).take());
   }
   const Report report = cluster.run_audit();
-  BOOST_TEST(report.verdict == Verdict::safe);
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_TEST(report.from == SequenceNumber(7));
   BOOST_TEST(!report.sales_are_known);
 }

@@ -6,7 +6,7 @@ import shutil
 import signal
 
 from rig import ClusterTest
-from rig.replay import Replay, expect_certified, slots_of
+from rig.replay import Replay, expect_certified, reserve_many, slots_of
 from rig.used_stores import UsedStoresTest, copy
 
 
@@ -60,6 +60,17 @@ class Audit(UsedStoresTest):
         reader = int(pathlib.Path(f"/proc/{log.pid}/task/{log.pid}/children").read_text())
         os.kill(reader, signal.SIGILL)  # the address sanitizer would catch a SIGBUS
         self.assertRegex(self.cluster.finish(log, expect=2).stderr, "^breakwater: a store changed while it was read")
+
+
+class Evidence(ClusterTest):
+    def test_an_audit_that_cannot_write_its_evidence_fails(self):
+        self.cluster.launch("--fault-injection", start=("--byzantine", "0=equivocate"))
+        reserve_many(self.cluster, 20, "--desks", 4)
+        self.cluster.stop()
+        (self.cluster.dir / "evidence").touch()
+        report = self.cluster.ask("audit", expect=3)
+        self.assertEqual((report["verdict"], report["accused"]), ("safe", [0]))
+        self.assertEqual([gap["kind"] for gap in report["gaps"]], ["evidence_not_written"])
 
 
 class OtherSettings(ClusterTest):

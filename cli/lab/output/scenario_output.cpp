@@ -81,10 +81,16 @@ void add_audit_findings(Lines& text, const audit::Report& report) {
   if (!report.call_violations.empty()) add_indented(text, report.call_violations.begin()->what);
 }
 
+std::string what_the_audit_excludes(const audit::Report& report) {
+  const std::string what =
+      report.knows_service ? "no slot decided twice, and no suite sold twice" : "no slot decided twice";
+  return report.from.value > 1 ? fmt::format("{}, from slot {} on", what, report.from.value) : what;
+}
+
 void add_safety(Lines& text, const scenario::Verdict& verdict) {
   const std::vector<std::string>& unchecked = verdict.audit.uncertainties;
   if (!verdict.safe) text.add("NOT SAFE{}", verdict.audit.violated() ? ": the audit finds a violation" : "");
-  else if (unchecked.empty()) text.add("safe: the audit finds no slot decided twice, and no suite sold twice");
+  else if (unchecked.empty()) text.add("safe: the audit finds {}", what_the_audit_excludes(verdict.audit));
   else text.add("safe as far as the audit could check: {}", fmt::join(unchecked, "; "));
   add_audit_findings(text, verdict.audit);
 

@@ -85,9 +85,14 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
     return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
   });
-  if (byzantine_is_behind)
-    std::erase_if(report.uncertainties,
-                  [](const std::string& uncertainty) { return uncertainty.contains("no slot in common"); });
+  if (byzantine_is_behind) {
+    std::erase_if(report.uncertainties, [](const std::string& uncertainty) {
+      return uncertainty.contains("audit again when every replica has executed slot");
+    });
+  }
+  // It may also tell its peers of a false state. With a service of one's own, the audit cannot tell that it lies.
+  if (!report.knows_service && !world_.options().byzantine.empty())
+    std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("found that its state"); });
   if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
     problem = "the audit is uncertain about a sound group: " + report.uncertainties.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
@@ -123,6 +128,8 @@ std::string AuditOracle::find_error(const audit::Report& report, std::optional<s
     }
     return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
   }
+  if (report.verdict == audit::Verdict::safe && !report.sales_are_known)
+    return "the audit says safe, though it has not recomputed the slots";
   if (report.violated() && !is_beyond_budget_) return "the audit says violated, though there was no violation";
   const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
   if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";

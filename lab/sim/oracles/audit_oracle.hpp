@@ -16,7 +16,7 @@ audit::AuditedGroup audited_group(const Cluster& world);
 // Audits the cluster's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares
 // the findings with what really happened. Does not change the cluster. The audit must not:
 // - accuse a correct replica, or report damage in an intact store;
-// - say "safe" if an available store contradicts that, or a damaged store might;
+// - say "safe" if an available store contradicts that, or a damaged store might, or if it has recomputed no sales;
 // - say "violated" if the group kept its promises.
 class AuditOracle {
  public:
