@@ -30,7 +30,8 @@ void CheckedReplay::check(const HistorySlot& slot) {
   if (!slot.answers) return;
   for (const DoubleSale& sale : note_sales(slot, occupancy_)) found_.add(sale);
 
-  calls_.at_slot(slot.slot.sequence, slot.now, slot.period.replay.execution.service, slot.period.replay.execution.version);
+  calls_.at_slot(slot.slot.sequence, slot.now, slot.period.replay.execution.service,
+                 slot.period.replay.execution.version);
   for (const Application::Answer& answer : *slot.answers) {
     const ClientEntry* const client = slot.group.client(answer.request->client);
     for (const CallViolation& violation : calls_.note(answer, client == nullptr ? ClientRole::writer : client->role))

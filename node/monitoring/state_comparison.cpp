@@ -4,13 +4,12 @@
 #include <utility>
 
 #include "crypto/hash/digest.hpp"
+#include "replica/state_mismatches.hpp"
 
 namespace breakwater {
 
 namespace {
 constexpr std::size_t kRootsKept = 256, kHalfRoot = Digest::kSize / 2;
-// In Table::meta. Layout: the configuration's name | for each mismatch: replica u32, slot u64.
-constexpr std::string_view kMismatchesKey = "state mismatches";
 
 bool are_in_conflict(const Digest& one, const Digest& other) {
   const auto has_log = [](const Digest& d) {
@@ -25,14 +24,7 @@ void StateComparison::begin_configuration(const ChainEntry& entry, const Store& 
   *this = StateComparison(std::move(root_));
   configuration_ = entry.name;
   start_ = entry.base;
-  const auto saved = store.get(Table::meta, as_bytes(kMismatchesKey));
-  if (!saved || !*saved) return;  // the store's check at startup reports damage
-  Reader in(**saved);
-  if (Digest::from(in.raw(Digest::kSize)) != entry.name) return;
-  while (in.remaining() >= sizeof(std::uint32_t) + sizeof(std::uint64_t)) {
-    const ReplicaId with(in.u32());
-    mismatches_.emplace(with, SequenceNumber(in.u64()));
-  }
+  mismatches_ = state_mismatches(store, entry.name);
 }
 
 void StateComparison::executed(const Committed& slot) {
@@ -93,10 +85,7 @@ void StateComparison::add_mismatch(ReplicaId with, SequenceNumber slot) {
 
 std::expected<void, StoreError> StateComparison::save(Store& store) {
   if (is_saved_) return {};
-  Writer value;
-  value.fixed(configuration_);
-  for (const auto& [with, slot] : mismatches_) value.u32(with.value).u64(slot.value);
-  const Record record{Table::meta, to_bytes(kMismatchesKey), value.take()};
+  const Record record = state_mismatches_record(configuration_, mismatches_);
   auto saved = store.commit({&record, 1});
   if (!saved && !saved.error().no_space) return saved;
   is_saved_ = saved.has_value();
