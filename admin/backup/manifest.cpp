@@ -19,8 +19,9 @@ void read_hex_word(std::istream& in, auto& value) {
 }  // namespace
 
 Digest Manifest::id() const {
-  return hash("restored group",
-              as_bytes(Manifest{replaces, last_state, {}, toml, has_until, fences_all, clock}.text()));
+  return hash(
+      "restored group",
+      as_bytes(Manifest{replaces, last_state, {}, toml, has_until, fences_all, clock, risks_lost_slots}.text()));
 }
 
 // What an operator signs. Members sign the same statement to end a configuration; only the signer's role differs.
@@ -51,6 +52,7 @@ std::string Manifest::text() const {
                                 last_state.slot.value, to_hex(last_state.root.view()));
   if (has_until) out += "until\n";
   if (fences_all) out += "fence\n";
+  if (risks_lost_slots) out += "risk\n";
   if (clock) out += fmt::format("clock {}\n", clock->value);
   for (const auto& [id, signature] : signatures) out += fmt::format("signature {} {}\n", id, to_hex(signature.view()));
   return out + "\n" + toml;
@@ -73,6 +75,7 @@ Manifest read_manifest(const std::string& file) {
   while (in >> word) {
     if (word == "until") manifest.has_until = true;
     else if (word == "fence") manifest.fences_all = true;
+    else if (word == "risk") manifest.risks_lost_slots = true;
     else if (word == "clock") in >> manifest.clock.emplace().value;
     else if (std::uint32_t id = 0; in >> id) read_hex_word(in, manifest.signatures[id]);
   }

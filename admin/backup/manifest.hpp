@@ -12,6 +12,7 @@ namespace breakwater {
 //   snapshot <its slot> <its root>
 //   until                                               (if `has_until`)
 //   fence                                               (if `fences_all`)
+//   risk                                                (if `risks_lost_slots`)
 //   clock <microseconds since 1970>                     (if there is a `clock`)
 //   signature <an operator's client id> <signature>     (any number of them)
 //   <an empty line, and the new cluster.toml with an id of zeros>
@@ -23,6 +24,7 @@ struct Manifest {
   bool has_until = false;   // the plan drops all slots after `last_state`
   bool fences_all = false;  // slots may be lost, so the new group ends all leases and epochs of the old one
   std::optional<AgreedTime> clock = {};  // the planner's clock, if the plan sets agreed time back
+  bool risks_lost_slots = false;  // the planner has accepted that the exports may lack what the old group decided
 
   // The new group's id is a digest of everything but the signatures.
   Digest id() const;

@@ -166,9 +166,8 @@ LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old
   return merged.group_answers ? report_loss(merged, old, accepted, own_id) : loss;
 }
 
-// A plan ends all leases and epochs only if it has accepted that slots may be lost.
 AcceptedLosses accepted_in(const Manifest& manifest, const RestoreInput& input) {
-  return {.later_slots = manifest.has_until, .risk = manifest.fences_all, .successor = input.abandons_successor};
+  return {.later_slots = manifest.has_until, .risk = manifest.risks_lost_slots, .successor = input.abandons_successor};
 }
 
 // Returns the slot above which a new group must begin.
@@ -288,8 +287,8 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   fit_log_window(chosen, known.limits);
   Manifest manifest{old.config.cluster, {merged.history.last, merged.history.root}, {}, {}};
   manifest.has_until = until == merged.history.last;
-  const LossReport loss =
-      report_loss_after_asking(merged, old, {manifest.has_until, risks_lost_slots, input.abandons_successor});
+  manifest.risks_lost_slots = risks_lost_slots;
+  const LossReport loss = report_loss_after_asking(merged, old, accepted_in(manifest, input));
   manifest.fences_all = !loss.is_nothing_lost;
   if (merged.first_time < merged.history.time) manifest.clock = AgreedTime(now.value);
   const double usage = manifest.clock ? call_table_usage(merged, chosen.protocol.service) : 0;
