@@ -355,8 +355,9 @@ class Auditor {
   }
 
   // Stores hold states only at checkpoints. But running replicas compare their states between checkpoints too, and note
-  // each mismatch. A replica that differs from more peers than may lie is faulty. The booking service gives all other
-  // replicas the recomputed state, so the group tolerates some such replicas. Of another service, that is not known.
+  // each mismatch. A replica that names itself, or more peers than may lie, is faulty. The booking service gives all
+  // other replicas the recomputed state, so the group tolerates some such replicas. Of another service, that is not
+  // known.
   void judge_mismatches() {
     const Period& period = group_.latest();
     const bool is_tolerant = period.signatures && report_.knows_service;
@@ -367,7 +368,7 @@ class Auditor {
       StateMismatches mismatches = state_mismatches(*audited.store, period.name());
       mismatches.insert(audited.mismatches.begin(), audited.mismatches.end());
       std::erase_if(mismatches, [&](const auto& with) { return report_.accused.contains(with.first); });
-      if (mismatches.size() > tolerated)
+      if (mismatches.contains(id) || mismatches.size() > tolerated)
         faulty.emplace_back(std::ranges::min_element(mismatches, {}, &StateMismatches::value_type::second)->second, id);
     }
     if (faulty.size() <= tolerated) return;
@@ -513,9 +514,8 @@ class Auditor {
   // Lets the verdict begin where the recomputed slots do that lead to its last slot. Returns false if there are none.
   bool exclude_slots_not_recomputed() {
     report_.compared_from = report_.from;
-    const auto run = std::ranges::find_if(report_.recomputed, [&](const RecomputedSlots& slots) {
-      return slots.after <= report_.to && report_.to <= slots.to;
-    });
+    const auto run = std::ranges::find_if(
+        report_.recomputed, [&](const RecomputedSlots& slots) { return slots.covers(report_.to, report_.to); });
     if (run == report_.recomputed.end()) return false;
     report_.from = std::max(report_.from, run->after.next());
     return true;

@@ -14,6 +14,9 @@ namespace breakwater::audit {
 struct RecomputedSlots {
   SequenceNumber after, to;
   bool is_from_checkpoint;  // the state after slot `after` was loaded and checked; otherwise the group began with it
+
+  // Whether it has all slots above `base`, up to `last`.
+  bool covers(SequenceNumber base, SequenceNumber last) const { return after <= base && last <= to; }
 };
 
 // Call prepare(), then replay_for() with each store that the audit walks, and then finish(). The replicas may be

@@ -1,5 +1,6 @@
 // What differs between the protocol versions. A slot must execute as it first did, in every later release. So a rule
-// that changes a result or the state gets a flag here, and its old form stays. No other code compares versions.
+// that changes a result or the state gets a flag here, and its old form stays. A new command names its first
+// version itself, in its kKind.
 #pragma once
 
 #include "breakwater/state_machine.hpp"

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <iterator>
-
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/input_file.hpp"

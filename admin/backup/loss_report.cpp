@@ -57,11 +57,13 @@ class Losses {
       : accepted_(accepted), until_(fmt::format("--until {}", last.value)), report_(report) {}
 
   // Slots after the restored ones are lost.
-  void add_later_slots(std::string what) { add({"later_slots", std::move(what), until_, accepted_.later_slots}); }
+  void add_later_slots(std::string what) {
+    needs_until_ = true;
+    add({"later_slots", std::move(what), until_, accepted_.later_slots});
+  }
   // There may be such slots. Operators who drop all later slots, or have to, accept that too.
   void add_unknown_end(std::string what) {
-    const bool needs_until = std::ranges::count(report_.gaps, until_, &Gap::accepted_by) > 0;
-    if (accepted_.later_slots || needs_until) add({"unknown_end", std::move(what), until_, accepted_.later_slots});
+    if (accepted_.later_slots || needs_until_) add({"unknown_end", std::move(what), until_, accepted_.later_slots});
     else add_risk("unknown_end", std::move(what));
   }
   void add_risk(const char* kind, std::string what) { add({kind, std::move(what), kRiskLostSlots, accepted_.risk}); }
@@ -76,6 +78,7 @@ class Losses {
   const AcceptedLosses& accepted_;
   const std::string until_;
   LossReport& report_;
+  bool needs_until_ = false;
 };
 
 void find_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Losses& losses) {

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "core/protocol_rules.hpp"
-
 namespace breakwater::audit {
 
 namespace {
@@ -18,8 +16,7 @@ Digest digest_of_parts(const auto& parts) {
 
 void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
                         std::uint32_t version) {
-  keeps_deadlines_ = ProtocolRules{version}.keys_outlast_deadlines;
-  always_renews_ = ProtocolRules{version}.always_renews_keys;
+  rules_ = {version};
   refused_deadlines_.erase(refused_deadlines_.begin(), refused_deadlines_.lower_bound({now.value, {}}));
   sequence_ = sequence;
   now_ = now;
@@ -88,18 +85,18 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
 std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,
                                                    const CallResult& result) {
   using enum CallStatus;
-  const std::uint64_t deadline_us = keeps_deadlines_ ? deadline.value : 0;
+  const std::uint64_t deadline_us = rules_.keys_outlast_deadlines ? deadline.value : 0;
   const auto known = calls_.find(id);
   const std::uint64_t promised_us = known == calls_.end() ? 0 : known->second.promised_us;
   const bool is_promised = known != calls_.end() && now_.value <= promised_us;
   const bool is_far = deadline_us > now_.value + window_us_;
-  if (always_renews_ && result.status == deadline_too_far) {
+  if (rules_.always_renews_keys && result.status == deadline_too_far) {
     if (deadline_us > now_.value + kLongestIdempotencyWindow * 1'000'000) return std::nullopt;
     if (is_far) refused_deadlines_.emplace(deadline_us, id);
     if (!is_promised && refused_deadlines_.contains({deadline_us, id})) return std::nullopt;
   }
   if (result.status == table_full || result.status == deadline_too_far || result.status == too_old) {
-    if (is_promised && (always_renews_ || deadline_us <= promised_us) &&
+    if (is_promised && (rules_.always_renews_keys || deadline_us <= promised_us) &&
         (result.status != too_old || known->second.results))
       return compare(known->second, attempt, result);
     const bool is_late = deadline_us > 0 && deadline_us < now_.value;
@@ -109,7 +106,8 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt att
   const std::uint64_t end_us = std::max(now_.value, is_far ? 0 : deadline_us) + window_us_;
   if (known != calls_.end() && (is_promised || result.status != executed)) {
     // A repeat with a later deadline renews the record. Version 6 needs room for that, which the answer does not show.
-    const std::uint64_t renewed_us = always_renews_ && deadline_us > 0 ? deadline_us + window_us_ : deadline_us;
+    const std::uint64_t renewed_us =
+        rules_.always_renews_keys && deadline_us > 0 ? deadline_us + window_us_ : deadline_us;
     Attempt first = known->second;
     if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, renewed_us);
     if (deadline_us > 0) first.allowed_us = std::max(first.allowed_us, end_us + (is_far ? 2 * window_us_ : 0));

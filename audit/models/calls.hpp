@@ -10,6 +10,7 @@
 
 #include "audit/models/earlier_calls.hpp"
 #include "breakwater/state_machine.hpp"
+#include "core/protocol_rules.hpp"
 #include "core/sessions/call.hpp"
 #include "crypto/hash/digest.hpp"
 #include "replica/application.hpp"
@@ -61,7 +62,7 @@ class CallModel {
   const EarlierCalls* earlier_;
   SequenceNumber sequence_;
   AgreedTime now_;
-  bool keeps_deadlines_ = true, always_renews_ = true;
+  ProtocolRules rules_{kLatestProtocolVersion};
   std::uint64_t window_us_ = 0;
   std::map<CallId, Attempt> calls_;  // the first attempt of each call
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;

@@ -6,6 +6,7 @@ namespace breakwater::audit {
 
 namespace {
 
+// The keys and fingerprints are derived here once more, so that a mistake in replica/call_table.cpp shows.
 constexpr std::size_t kStoredFingerprintBytes = 16;
 
 Digest fingerprint_in(ByteView bytes) {

@@ -143,9 +143,7 @@ void add_audit(bench::AttackOutcome& attack, const audit::Report& report, Sequen
   const bool was_violated_before = !report.conflicts.empty() && std::ranges::all_of(report.conflicts, is_earlier);
   const bool is_violated =
       (report.violated() && !was_violated_before) || !slots.empty() || attack.timeline.back().told_twice > 0;
-  const auto covers_run = [&](const audit::RecomputedSlots& run) {
-    return run.after <= first_slot && run.to >= report.to;
-  };
+  const auto covers_run = [&](const audit::RecomputedSlots& run) { return run.covers(first_slot, report.to); };
   const bool is_safe = report.verdict == audit::Verdict::safe && std::ranges::any_of(report.recomputed, covers_run);
   attack.audit = is_violated ? "violated" : is_safe ? "safe" : "indeterminate";
 }

@@ -57,7 +57,6 @@ CommandResult load_result(const LoadTotals& totals, double seconds, const std::s
   std::vector<Gap> gaps;
   if (totals.unknown > 0)
     gaps.push_back({"unknown", plural(totals.unknown, "command") + " got no answer, and may have executed"});
-  if (!totals.not_sent.empty()) gaps.push_back({"unsent", "some commands were not sent"});
   return {.json = json, .text = text, .gaps = gaps};
 }
 
@@ -119,6 +118,7 @@ CommandResult load_command(const GlobalOptions& options, const LoadArguments& a)
   const std::string left = load ? load->clean_up(was_interrupted() ? std::min(timeout, kAfterInterrupt) : timeout) : "";
   const LoadTotals totals = load ? load->totals() : LoadTotals{};
   CommandResult result = load_result(totals, elapsed.count(), left);
+  if (!totals.not_sent.empty()) result.gaps.push_back({"unsent", "some commands were not sent"});
   if (!failure.empty()) result.gaps.push_back({"ended_early", failure});
   return result;
 }

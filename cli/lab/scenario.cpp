@@ -199,8 +199,8 @@ CommandResult play_scenario(const GlobalOptions& options, const ScenarioArgument
 
   CommandResult result = verdict_result(played, run.verdict);
   // The simulator sees each decision as it is made. On real processes, only the audit can confirm safety.
-  if (a.live && played.expect.safe == true && run.verdict.safe && !run.verdict.audit.uncertainties.empty())
-    result.gaps = {{"unchecked", "the file expects safe = true, but the audit could not check everything"}};
+  if (a.live && run.verdict.safe && !run.verdict.audit.uncertainties.empty())
+    result.gaps = {{"unchecked", "the audit could not check everything, so the run may not be safe"}};
   if (!a.receipts.empty()) save_proofs(played, run.verdict, a.receipts, result);
   result.json["mutant"] = or_null(played.mutant);
   result.json.update(more);

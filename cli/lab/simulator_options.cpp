@@ -1,7 +1,6 @@
 #include "cli/lab/simulator_options.hpp"
 
 #include <fmt/format.h>
-#include <cstring>
 #include <filesystem>
 
 #include "cli/output/printer.hpp"

@@ -16,7 +16,6 @@ constexpr InputKind kRecording{.name = "a recording",
                                .fix = "name a file that 'sim --seed N --trace FILE' has written",
                                .fix_if_larger = "record less, with 'log --from' or 'sim --commands'",
                                .max_line_bytes = events::Event::kMaxBytes};
-constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
 }  // namespace
 
 EventBuffer::EventBuffer()
@@ -27,7 +26,7 @@ EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZ
   const auto event_of = [&](std::string_view line) {
     auto read = events::read_event(line);
     if (read) return std::move(read->event);
-    throw UserError(fmt::format("{}: line {} is not an event: {}{}", name, last_ + 1, read.error(), kRecordingHint));
+    throw UserError(fmt::format("{}: line {} is not an event: {}; {}", name, last_ + 1, read.error(), kRecording.fix));
   };
   auto text =
       read_input(recording, kRecording, [&](std::string_view start) { event_of(start.substr(0, start.find('\n'))); });
@@ -39,7 +38,7 @@ EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZ
     has_group |= event.type == "group";
     add(event);
   }
-  if (!has_group) throw UserError(fmt::format("{}: it describes no group{}", name, kRecordingHint));
+  if (!has_group) throw UserError(fmt::format("{}: it describes no group; {}", name, kRecording.fix));
 }
 
 void EventBuffer::add(const events::Event& event) {

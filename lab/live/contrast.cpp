@@ -171,9 +171,7 @@ ContrastResult result_in(const ChainEntry& entry, SequenceNumber last, const aud
     result.accused.insert(evidence.accused());
     result.proofs.emplace(evidence.kind);
   }
-  const auto covers_slots = [&](const audit::RecomputedSlots& run) {
-    return run.after <= entry.base && run.to >= last;
-  };
+  const auto covers_slots = [&](const audit::RecomputedSlots& run) { return run.covers(entry.base, last); };
   result.safe = result.double_sold.empty() && std::ranges::any_of(report.recomputed, covers_slots) &&
                 std::ranges::none_of(report.conflicts, is_in_slots, &audit::Conflict::sequence) &&
                 std::ranges::none_of(report.checkpoints_in_conflict, is_in_slots) && report.damage.empty() &&
