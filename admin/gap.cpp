@@ -11,8 +11,9 @@ namespace breakwater {
 
 std::string describe(const Gap& gap) {
   if (gap.is_accepted) return fmt::format("{} (accepted with {})", gap.what, gap.accepted_by);
-  if (gap.accepted_by.empty()) return gap.what;
-  return fmt::format("{}. To accept that, give {}", gap.what, gap.accepted_by);
+  std::string line = gap.fix.empty() ? gap.what : fmt::format("{}; {}", gap.what, gap.fix);
+  if (gap.accepted_by.empty()) return line;
+  return fmt::format("{}{} accept it with {}", line, gap.fix.empty() ? ";" : ", or else", gap.accepted_by);
 }
 
 // One reason for each option is enough to decide on it.

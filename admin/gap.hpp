@@ -7,14 +7,16 @@
 
 namespace breakwater {
 
+// No text ends with a period.
 struct Gap {
   std::string kind;              // for scripts, such as "stale"
-  std::string what;              // for people: what is lacking or unconfirmed, and how to get it; no final period
+  std::string what;              // for people: what is lacking or unconfirmed
+  std::string fix = {};          // what to do in order to get it, if anything helps
   std::string accepted_by = {};  // the option that names this loss, if there is one
   bool is_accepted = false;      // the user has given that option
 };
 
-// Returns one line for people. For a gap that is not accepted, it names the option.
+// Returns one line for people. For a gap that is not accepted, it has the fix and the option.
 std::string describe(const Gap& gap);
 
 // For a command that has changed nothing yet: throws UserError for the gaps that are not accepted, if there are any.

@@ -250,6 +250,15 @@ void sign_as_member(ExportFile& file, const ClusterDir& cluster) {
   }
 }
 
+// A stopped group says nothing, but the other members' stores on this machine show how far it got.
+SequenceNumber last_slot_of_others(const ClusterDir& cluster, ReplicaId owner) {
+  SequenceNumber last;
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (id != owner) last = std::max(last, last_slot_in(cluster, id, cluster.replica_dir(id) / "store").value_or(last));
+  }
+  return last;
+}
+
 }  // namespace
 
 WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source, const std::string& path,
@@ -257,7 +266,9 @@ WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source
   expect_secure(cluster.config);
   or_throw(can_write_new_file(path));
   const ExportedStore store = examine_source(cluster, source);
-  const Freshness freshness = ask_freshness(cluster, store.owner, store.runs);
+  Freshness freshness = ask_freshness(cluster, store.owner, store.runs);
+  if (!freshness.is_live)
+    freshness.group_slot = std::max(freshness.group_slot, last_slot_of_others(cluster, store.owner));
   ExportFile file =
       store.damage ? export_damaged(cluster, store) : export_sound(cluster, store, freshness.group_slot, timeout);
 

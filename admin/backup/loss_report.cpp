@@ -9,6 +9,7 @@
 #include "core/text/printable.hpp"
 #include "node/restore_marks.hpp"
 #include "sdk/config/key_files.hpp"
+#include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {
 
@@ -28,26 +29,33 @@ StoresToExport stores_to_export(SequenceNumber last, const ClusterDir& old) {
     if (own > last) found.ahead.push_back(option);
     if (!own && is_unreadable_copy(old, id, store)) found.unreadable.push_back(option);
   };
+  const auto from = [](const std::filesystem::path& store) {
+    return "--from " + printable(shell_word(store.string()));
+  };
   for (const ReplicaId id : old.data_dir_ids()) {
     examine(id, old.replica_dir(id) / "store", fmt::format("--id {}", id.value));
-    for (const std::filesystem::path& store : former_stores(old.replica_dir(id)).found)
-      examine(id, store, "--from " + printable(store.string()));
+    for (const std::filesystem::path& store : former_stores(old.replica_dir(id)).found) examine(id, store, from(store));
   }
   for (const std::filesystem::path& dir : follower_dirs(old)) {
     std::vector<std::filesystem::path> stores = former_stores(dir).found;
     stores.push_back(dir / "store");
-    for (const std::filesystem::path& store : stores)
-      examine(follower_id(), store, "--from " + printable(store.string()));
+    for (const std::filesystem::path& store : stores) examine(follower_id(), store, from(store));
   }
   return found;
 }
 
+std::string advice_to_export(const std::vector<std::string>& options, const ClusterDir& old) {
+  const std::string others =
+      options.size() == 1 ? ""
+                          : fmt::format(" (and again with {})", fmt::join(std::span(options).subspan(1), ", with "));
+  return fmt::format("run: {}{}; then make a new plan with those files too",
+                     command_for(old.dir, fmt::format("store export NEW_FILE {}", options.front())), others);
+}
+
 void name_unreadable_stores(const std::vector<std::string>& options, const ClusterDir& old, Sentences& out) {
   if (options.empty()) return;
-  out.push_back(
-      fmt::format("The plan cannot read {} in {}. Unless you have done so, run 'store export' with {}, and make a new "
-                  "plan with those files too.",
-                  plural(options.size(), "store"), old.dir.string(), fmt::join(options, ", then with ")));
+  out.push_back(fmt::format("The plan cannot read {} in {}. Unless you have done so, {}.",
+                            plural(options.size(), "store"), old.dir.string(), advice_to_export(options, old)));
 }
 
 // Collects what a restore loses, or may lose. Each loss is a gap, and a sentence of the plan.
@@ -57,21 +65,25 @@ class Losses {
       : accepted_(accepted), until_(fmt::format("--until {}", last.value)), report_(report) {}
 
   // Slots after the restored ones are lost.
-  void add_later_slots(std::string what) {
+  void add_later_slots(std::string what, std::string fix) {
     needs_until_ = true;
-    add({"later_slots", std::move(what), until_, accepted_.later_slots});
+    add({"later_slots", std::move(what), std::move(fix), until_, accepted_.later_slots});
   }
   // There may be such slots. Operators who drop all later slots, or have to, accept that too.
-  void add_unknown_end(std::string what) {
-    if (accepted_.later_slots || needs_until_) add({"unknown_end", std::move(what), until_, accepted_.later_slots});
-    else add_risk("unknown_end", std::move(what));
+  void add_unknown_end(std::string what, std::string fix) {
+    if (!accepted_.later_slots && !needs_until_) return add_risk("unknown_end", std::move(what), std::move(fix));
+    add({"unknown_end", std::move(what), std::move(fix), until_, accepted_.later_slots});
   }
-  void add_risk(const char* kind, std::string what) { add({kind, std::move(what), kRiskLostSlots, accepted_.risk}); }
-  void add_successor(std::string what) { add({"successor", std::move(what), kAbandonSuccessor, accepted_.successor}); }
+  void add_risk(const char* kind, std::string what, std::string fix) {
+    add({kind, std::move(what), std::move(fix), kRiskLostSlots, accepted_.risk});
+  }
+  void add_successor(std::string what, std::string fix) {
+    add({"successor", std::move(what), std::move(fix), kAbandonSuccessor, accepted_.successor});
+  }
 
  private:
   void add(Gap gap) {
-    report_.sentences.push_back(fmt::format("WARNING: {}.", gap.what));
+    report_.sentences.push_back(fmt::format("WARNING: {}{}{}.", gap.what, gap.fix.empty() ? "" : "; ", gap.fix));
     report_.gaps.push_back(std::move(gap));
   }
 
@@ -83,18 +95,16 @@ class Losses {
 
 void find_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Losses& losses) {
   if (options.empty()) return;
-  losses.add_later_slots(
-      fmt::format("this restore loses later slots that are still in {}. To keep them, run 'store export' with {}, and "
-                  "make a new plan with those files too",
-                  old.dir.string(), fmt::join(options, ", then with ")));
+  losses.add_later_slots("this restore loses later slots that are still in " + old.dir.string(),
+                         "to keep them, " + advice_to_export(options, old));
 }
 
 void find_earlier_restores(const ClusterDir& old, const Digest& own_id, Losses& losses) {
   for (const RestoreMark& mark : restore_marks(old, own_id)) {
-    losses.add_successor(
-        fmt::format("this group was restored before, as the group {}. That group must never run beside the new one, "
-                    "and whatever it has decided is lost, unless you restore that one instead",
-                    mark.successor));
+    losses.add_successor(fmt::format("this group was restored before, as the group {}. That group must never run "
+                                     "beside the new one, and whatever it has decided is lost",
+                                     mark.successor),
+                         "restore that one instead");
   }
 }
 
@@ -102,23 +112,23 @@ void find_short_history(const audit::LongestHistory& history, Losses& losses) {
   const std::uint64_t last = history.last.value;
   if (history.available > history.last) {
     losses.add_later_slots(fmt::format("--until leaves out {} after slot {}. The calls in that part are lost",
-                                       plural(history.available.value - last, "slot"), last));
+                                       plural(history.available.value - last, "slot"), last),
+                           "");
   }
   if (history.ends_configuration) {
-    losses.add_later_slots(
-        fmt::format("slot {} changes the group, and neither the exports nor cluster.toml have the certificate of that "
-                    "change. The change and all later slots are lost. Look for stores of the new members, and for a "
-                    "later cluster.toml",
-                    last));
+    losses.add_later_slots(fmt::format("slot {} changes the group, and neither the exports nor cluster.toml have the "
+                                       "certificate of that change. The change and all later slots are lost",
+                                       last),
+                           "look for stores of the new members, and for a later cluster.toml");
   } else if (history.reached > history.available && !history.claimant.empty()) {
-    losses.add_later_slots(
-        fmt::format("{} says, without proof, that the old group reached at least slot {}. All bookings after slot {} "
-                    "are then lost. Leave that file out if you do not trust its host",
-                    history.claimant, history.reached.value, last));
+    losses.add_later_slots(fmt::format("{} says, without proof, that the old group reached at least slot {}. All "
+                                       "bookings after slot {} are then lost",
+                                       history.claimant, history.reached.value, last),
+                           "look for more stores, or leave that file out if you do not trust its host");
   } else if (history.reached > history.available) {
-    losses.add_later_slots(
-        fmt::format("the old group reached at least slot {}. All bookings after slot {} are lost. Look for more stores",
-                    history.reached.value, last));
+    losses.add_later_slots(fmt::format("the old group reached at least slot {}. All bookings after slot {} are lost",
+                                       history.reached.value, last),
+                           "look for more stores");
   }
 }
 
@@ -129,22 +139,24 @@ void find_weak_survivors(const MergedExports& merged, Losses& losses) {
     const auto other = survivors.others.begin();
     const std::string example =
         survivors.others.empty() ? "" : fmt::format(" ({} does not count: {})", other->first, other->second);
-    losses.add_unknown_end(fmt::format(
-        "the restore cannot know whether the group went beyond slot {}; later slots would be lost. It "
-        "counts the exports of {}, and needs {} to be sure{}. Stop the group, and export all stores that are "
-        "left",
-        std::max(history.reached, history.available).value, plural(survivors.members.size(), "member"),
-        survivors.needed, example));
+    losses.add_unknown_end(
+        fmt::format("the restore cannot know whether the group went beyond slot {}; later slots would be lost. It "
+                    "counts the exports of {}, and needs {} to be sure",
+                    std::max(history.reached, history.available).value, plural(survivors.members.size(), "member"),
+                    survivors.needed),
+        "export all stores that are left, with the group stopped" + example);
   } else if (survivors.last_known < history.reached) {
     losses.add_unknown_end(
         fmt::format("no survivor knows slot {}, which the group has decided{}. So their stores are old copies, and "
                     "later slots may be lost",
-                    history.reached.value, history.claimant.empty() ? "" : " according to " + history.claimant));
+                    history.reached.value, history.claimant.empty() ? "" : " according to " + history.claimant),
+        "look for more stores");
   }
   if (fault_margin(merged.known.quorums(), merged.known.descriptor().signs, survivors.liars.size()).is_compromised) {
     losses.add_risk("fork",
                     "more replicas count as liars than the group tolerates. It may have forked, and the other history "
-                    "would be lost");
+                    "would be lost",
+                    "");
   }
 }
 
@@ -157,10 +169,10 @@ void explain_undecided(const audit::LongestHistory& history, LossReport& report,
                   decided));
   if (report.is_nothing_lost) return;
   losses.add_risk("undecided",
-                  fmt::format("the group may have decided the slots after {0} differently. The restore would then "
-                              "execute calls that were refused, also with 412 (deadline_passed). --until {0} leaves "
-                              "them out",
-                              decided));
+                  fmt::format("the group may have decided the slots after {} differently. The restore would then "
+                              "execute calls that were refused, also with 412 (deadline_passed)",
+                              decided),
+                  fmt::format("leave them out with --until {}", decided));
 }
 
 void name_byzantine(const MergedExports& merged, Sentences& out) {
@@ -201,9 +213,8 @@ LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const
   Losses losses(accepted, merged.history.last, report);
   Sentences& out = report.sentences;
   if (merged.group_answers) {
-    losses.add_unknown_end(
-        "replicas of the old group still answer, and whatever they decide is lost. Stop them all, export them again, "
-        "and make a new plan");
+    losses.add_unknown_end("replicas of the old group still answer, and whatever they decide is lost",
+                           "stop them all, export them again, and make a new plan");
   }
   const StoresToExport stores = stores_to_export(merged.history.available, old);
   find_stores_ahead(stores.ahead, old, losses);

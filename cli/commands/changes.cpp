@@ -102,9 +102,9 @@ class ChangeReader {
     if (was_interrupted()) return a_.follow ? kDone : finish({interrupted()});
     if (!has_caught_up && learner_.progress().has_caught_up) return finish({unconfirmed_end()});
     if (!has_caught_up) {
-      return finish({{"no_quorum",
-                      "too few replicas answer, or those that do lack the next slot (after a restore, take the new "
-                      "cluster.toml); see 'breakwater status'"}});
+      return finish(
+          {{"no_answer", "too few replicas answer even for a stale result, or those that do lack the next slot",
+            "see 'breakwater status'; after a restore, take the new cluster.toml"}});
     }
     if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
     if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // nothing is printed yet, so changed ids do no harm
@@ -133,7 +133,7 @@ class ChangeReader {
       if (has_more) continue;
       if (!a_.follow)
         return finish(
-            {{"incomplete", "the output is incomplete: the local journal started over; run the command again"}});
+            {{"incomplete", "the output is incomplete: the local journal started over", "run the command again"}});
 
       emit_heartbeat({now.span.last}, now.is_connected);
       if (!now.is_connected) expect_same_group();
@@ -146,13 +146,11 @@ class ChangeReader {
     return a_.allows_stale ? finish({unconfirmed_end()}) : finish({});
   }
 
-  static Gap interrupted() { return {"interrupted", "interrupted before the end of the log; run the command again"}; }
+  static Gap interrupted() { return {"interrupted", "interrupted before the end of the log", "run the command again"}; }
 
   Gap unconfirmed_end() const {
-    return {"stale",
-            fmt::format("no quorum has confirmed where the log ends, so accepted bookings may be missing; see {}",
-                        command_for(cluster_.dir, "status")),
-            kAllowStale, a_.allows_stale};
+    return {"stale", "no quorum has confirmed where the log ends, so accepted bookings may be missing",
+            "find the cause with " + command_for(cluster_.dir, "doctor"), kAllowStale, a_.allows_stale};
   }
 
   // Says how far the database has come, if there is one. Returns the exit code.

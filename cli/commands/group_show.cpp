@@ -140,7 +140,8 @@ CommandResult show_group(const GlobalOptions& options, bool only_clients, bool a
   const std::optional<std::string> why = reports.empty() ? explain_no_answer(session) : std::nullopt;
   const std::string what = fmt::format("too few replicas answered, so this shows only what {}",
                                        agreed_report ? "they know" : "cluster.toml knows");
-  result.gaps = {{"stale", why ? what + "; " + *why : what, kAllowStale, allows_stale}};
+  result.gaps = {{"stale", what, why.value_or("find the cause with " + command_for(cluster.dir, "doctor")), kAllowStale,
+                  allows_stale}};
   return result;
 }
 

@@ -90,35 +90,35 @@ std::string time_and_age(AgreedTime time) {
 std::vector<Gap> gaps_of(const ExportFile& file, const Chain& chain, const WrittenExport* written,
                          const FileArguments& a) {
   std::vector<Gap> gaps;
-  const auto incomplete = [&](const char* kind, const char* what) {
-    gaps.push_back({kind, what, kAllowIncomplete, a.allows_incomplete});
+  const auto incomplete = [&](const char* kind, const char* what, const char* fix) {
+    gaps.push_back({kind, what, fix, kAllowIncomplete, a.allows_incomplete});
   };
-  const auto stale = [&](std::string what) { gaps.push_back({"stale", std::move(what), kAllowStale, a.allows_stale}); };
+  const auto stale = [&](std::string what, std::string fix = "export another store too") {
+    gaps.push_back({"stale", std::move(what), std::move(fix), kAllowStale, a.allows_stale});
+  };
 
   const audit::Origin& origin = file.origin;
   if (origin.is_incomplete) {
-    incomplete(
-        "damaged",
-        "is incomplete: its store is damaged, and it holds only what still verifies; export all other stores too");
+    incomplete("damaged", "is incomplete: its store is damaged, and it holds only what still verifies",
+               "export all other stores too");
   }
   if (audit::lacks_certificate(file, chain))
-    incomplete("uncertified", "has a checkpoint that no quorum has signed; export the members' stores too");
+    incomplete("uncertified", "has a checkpoint that no quorum has signed", "export the members' stores too");
   if (origin.made_at != AgreedTime() && !origin.last_root)
-    incomplete("not_executed", "has slots that its host could not execute; 'group restore plan' may need --until");
+    incomplete("not_executed", "has slots that its host could not execute", "'group restore plan' may need --until");
 
   if (origin.group_slot > std::max(file.last_held(), file.last_decided().plus(file.undecided.size()))) {
-    stale(fmt::format("is stale: its store was behind, at slot {} of at least {}; export another store too",
-                      file.last_held().value, origin.group_slot.value));
+    stale(fmt::format("is stale: its store was behind, at slot {} of at least {}", file.last_held().value,
+                      origin.group_slot.value));
   } else if (origin.was_cut_off) {
-    stale(
-        "may be stale: the owner of its store was stopped, silent or cut off from a quorum; export another store too");
+    stale("may be stale: the owner of its store was stopped, silent or cut off from a quorum");
   } else if (origin.is_old_copy) {
-    stale("may be stale: its store is an old copy; export another store too");
+    stale("may be stale: its store is an old copy");
   }
   if (written == nullptr) return gaps;
   for (const std::filesystem::path& other : written->unreadable)
-    stale("may be stale: an unreadable copy may have later slots; also export with --from " +
-          printable(other.string()));
+    stale("may be stale: an unreadable copy may have later slots",
+          "also export with --from " + printable(other.string()));
   return gaps;
 }
 
@@ -162,7 +162,7 @@ CommandResult export_result(const FileArguments& a, const Chain& chain, const Ex
   std::vector<Gap> gaps = gaps_of(file, chain, written, a);
   json["warnings"] = Json::array();
   for (Gap& gap : gaps) {
-    json["warnings"].push_back(gap.what);
+    json["warnings"].push_back(fmt::format("{}; {}", gap.what, gap.fix));
     gap.what = fmt::format("{} {}{}", name, written != nullptr ? "is written, but it " : "", gap.what);
   }
   // Age alone is no gap: the export has all that the group had decided when it was made.

@@ -117,8 +117,8 @@ int as_operator(const GlobalOptions& options, const std::string& as,
 
 std::vector<Gap> unconfirmed_by(const std::set<ReplicaId>& ids, const ClusterDir& cluster) {
   if (ids.empty()) return {};
-  return {{"unconfirmed", fmt::format("{} did not confirm the change in time; to see if it was made, run: {}",
-                                      named_replicas(ids), command_for(cluster.dir, "status"))}};
+  return {{"unconfirmed", named_replicas(ids) + " did not confirm the change in time",
+           "to see if it was made, run: " + command_for(cluster.dir, "status")}};
 }
 
 Json member_json(const Member& member, std::string_view role) {

@@ -31,11 +31,13 @@ std::string frame_of(const std::string& text, const winsize& window) {
 }
 
 Json gaps_json(const std::vector<Gap>& gaps) {
+  const auto text_or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
   Json all = Json::array();
   for (const Gap& gap : gaps) {
     all.push_back({{"kind", gap.kind},
                    {"what", gap.what},
-                   {"accepted_by", gap.accepted_by.empty() ? Json() : Json(gap.accepted_by)},
+                   {"fix", text_or_null(gap.fix)},
+                   {"accepted_by", text_or_null(gap.accepted_by)},
                    {"accepted", gap.is_accepted}});
   }
   return all;

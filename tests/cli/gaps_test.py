@@ -18,7 +18,7 @@ class GapTest(ClusterTest):
 
 @for_each_engine
 class Reading(GapTest):
-    def test_changes_does_not_take_a_lagging_replica_for_the_group(self):
+    def test_no_command_takes_a_lagging_replica_for_the_group(self):
         self.cluster.launch()
         self.cluster.reserve("ada")
         self.cluster.wait_for_agreement()
@@ -26,6 +26,8 @@ class Reading(GapTest):
         self.cluster.run("stop", "--id", lagging)
         self.cluster.reserve("ben")
         self.cluster.stop()
+        behind = self.cluster.run("store", "export", "--id", lagging, self.cluster.tmp / "behind", expect=3)
+        self.assertIn("its store was behind", behind.stderr)
         self.cluster.run("start", "--detach", "--id", lagging)
 
         self.assertIn("booking=ada", self.cluster.run("changes", "--allow-stale").stdout)
@@ -85,7 +87,7 @@ class Restoring(GapTest):
 
     def expect_refusal(self, option, name, manifest, into, *words, **how):
         made = sorted(self.cluster.tmp.rglob("*"))
-        self.assertIn(f"give {option}", self.step(name, manifest, *into, *words, expect=2, **how).stderr)
+        self.assertIn(f"accept it with {option}", self.step(name, manifest, *into, *words, expect=2, **how).stderr)
         self.assertEqual(sorted(self.cluster.tmp.rglob("*")), made)
 
     def test_each_loss_needs_its_option(self):

@@ -26,7 +26,7 @@ ALLOW_ANY_EXPORT = ("--allow-stale", "--allow-incomplete")
 
 def options_that_accept(refusal):
     """Returns the words of the options that a command's refusal names for its losses."""
-    options = dict.fromkeys(re.findall(r"To accept that, give (--[a-z-]+(?: \d+)?)", refusal))
+    options = dict.fromkeys(re.findall(r"accept it with (--[a-z-]+(?: \d+)?)", refusal))
     return [word for option in options for word in option.split()]
 
 
