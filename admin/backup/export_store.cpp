@@ -94,11 +94,9 @@ ExportedStore examine_source(const ClusterDir& cluster, const ExportSource& sour
   if (const auto found = store.is_in_place ? std::nullopt : identity_in(store.directory))
     store.owner = owner_by_identity(cluster, store, *found);
   store.runs = store.is_in_place ? is_running(cluster, store.owner) : is_locked(store.directory);
-  if (store.runs) {
-    or_throw(try_reading(store.directory));
-  } else if (const FileCheck found = or_throw(check_in_child(store.directory)).check; !found.sound()) {
+  if (store.runs) return store;
+  if (const FileCheck found = or_throw(check_in_child(store.directory)).check; !found.sound())
     store.damage = found.problems().front();
-  }
   return store;
 }
 
@@ -199,6 +197,24 @@ ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source
                               source.directory.string(), *source.damage));
 }
 
+// A store that is being written cannot be checked first. If it gives no sound export, this saves what verifies in it.
+ExportFile export_any(const ClusterDir& cluster, ExportedStore& source, SequenceNumber group_slot,
+                      std::chrono::milliseconds timeout) {
+  if (source.damage) return export_damaged(cluster, source);
+  try {
+    if (source.runs) or_throw(try_reading(source.directory));
+    return export_sound(cluster, source, group_slot, timeout);
+  } catch (const UserError& failure) {
+    if (!source.runs) throw;
+    source.damage = failure.what();
+    try {
+      return export_damaged(cluster, source);
+    } catch (const UserError&) {
+      throw UserError(*source.damage);
+    }
+  }
+}
+
 // Runs in the child process: executes the slots and writes the state root to `to`. No exception may leave it.
 [[noreturn]] void report_last_root(ExportFile file, const ClusterDir& cluster, const Program& program, int to) noexcept
     try {
@@ -265,12 +281,11 @@ WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source
                            const Program& program, std::chrono::milliseconds timeout) {
   expect_secure(cluster.config);
   or_throw(can_write_new_file(path));
-  const ExportedStore store = examine_source(cluster, source);
+  ExportedStore store = examine_source(cluster, source);
   Freshness freshness = ask_freshness(cluster, store.owner, store.runs);
   if (!freshness.is_live)
     freshness.group_slot = std::max(freshness.group_slot, last_slot_of_others(cluster, store.owner));
-  ExportFile file =
-      store.damage ? export_damaged(cluster, store) : export_sound(cluster, store, freshness.group_slot, timeout);
+  ExportFile file = export_any(cluster, store, freshness.group_slot, timeout);
 
   audit::Origin& origin = file.origin;
   origin.made_at = kSystemClocks.wall_time();

@@ -74,7 +74,7 @@ Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs) {
 
   if (!runs) {
     if (!group) freshness.is_live = answers_anonymous_query(cluster, kFreshnessTimeout);
-    freshness.is_cut_off = freshness.is_live;
+    freshness.is_cut_off = freshness.is_live && !quorum_answers;
     return freshness;
   }
 

@@ -76,6 +76,18 @@ std::vector<std::size_t> places_of(const CsvFields& columns, const CsvFields& he
   return places;
 }
 
+// Each night takes memory, so a short file of long stays could take all. A wrong number is left to parse_stay().
+void expect_few_nights(const CsvFile& file, std::size_t column) {
+  constexpr std::uint64_t kMaxNights = 20'000'000;
+  std::uint64_t all = 0;
+  for (const auto& [line, cells] : file.records) {
+    const std::uint64_t nights = column < cells.size() ? whole_number(cells[column]).value_or(0) : 0;
+    all += nights <= booking::kMaxVoyagesPerBooking ? nights : 0;
+    if (all > kMaxNights)
+      throw file.error_at(line, "the stays up to here have more than 20,000,000 nights, the limit; shorten the file");
+  }
+}
+
 }  // namespace
 
 std::vector<TraceEvent> read_trace(const CsvFile& file) {
@@ -86,6 +98,7 @@ std::vector<TraceEvent> read_trace(const CsvFile& file) {
     throw file.error_at(header.line, fmt::format("the first line must name the columns {} or {}",
                                                  fmt::join(kEventColumns, ","), fmt::join(kStayColumns, ",")));
   }
+  if (has_stays) expect_few_nights(file, places[2]);
 
   std::vector<TraceEvent> events;
   for (const auto& [line, cells] : std::span(file.records).subspan(1)) {

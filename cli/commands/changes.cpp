@@ -107,6 +107,10 @@ class ChangeReader {
             "see 'breakwater status'; after a restore, take the new cluster.toml"}});
     }
     if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
+    const std::uint64_t end = learner_.progress().span.last;
+    if (needs_confirmed_end() && !model_ && given.slot > end)
+      return fail(kRefused,
+                  fmt::format("--after {}: this group's log ends with slot {}; check that position", a_.after, end));
     if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // nothing is printed yet, so changed ids do no harm
     return copy_events();
   }
@@ -145,6 +149,8 @@ class ChangeReader {
     if (was_interrupted()) return finish({interrupted()});
     return a_.allows_stale ? finish({unconfirmed_end()}) : finish({});
   }
+
+  bool needs_confirmed_end() const { return !a_.follow && !a_.allows_stale; }
 
   static Gap interrupted() { return {"interrupted", "interrupted before the end of the log", "run the command again"}; }
 
@@ -188,7 +194,7 @@ class ChangeReader {
   // waits for ever.
   bool catch_up() {
     std::optional<feed::LogEnd> log_end;
-    if (!a_.follow && !a_.allows_stale) {
+    if (needs_confirmed_end()) {
       log_end.emplace(ClientOptions{.dir = cluster_.dir,
                                     .client = learner_.own_name(),
                                     .timeout = options_.timeout_or(30),

@@ -138,10 +138,11 @@ std::vector<std::string> check_readable(const ClusterDir& cluster, ReplicaId id)
   return check.problems();
 }
 
-// Whether --from or --to asks for slots that the group has decided, and the store no longer has.
-bool lacks_named_slots(const LogArguments& a, SequenceNumber first_of_group, SequenceNumber first_kept) {
-  const std::optional<std::uint64_t> lowest = a.from ? a.from : a.to;
-  return lowest && std::max(*lowest, first_of_group.value) < first_kept.value;
+// Whether --from or --to asks for slots from before the store's log. A restored group has none before its first one,
+// so a range may begin there.
+bool lacks_earlier_slots(const LogArguments& a, SequenceNumber first_of_group, SequenceNumber first_kept) {
+  if (a.to && *a.to < first_kept.value) return true;
+  return a.from && std::max(*a.from, first_of_group.value) < first_kept.value;
 }
 
 // Prints the slots from --from to --to. If there are none, it says why. Returns the exit code.
@@ -192,11 +193,14 @@ int print_slots(const GlobalOptions& options, const LogArguments& a, const Clust
   }
   const SequenceNumber first_kept =
       first_stored.value_or(checkpoint_of(file.store()).value_or(SequenceNumber()).next());
-  if (lacks_named_slots(a, cluster.config.first_state.slot.next(), first_kept)) {
+  if (lacks_earlier_slots(a, cluster.config.first_state.slot.next(), first_kept)) {
     gaps.push_back({"slots_gone", fmt::format("not here any more: this store's log begins with slot {}; read the "
                                               "earlier slots from another replica",
                                               first_kept.value)});
   }
+  const std::uint64_t last = last_read ? last_read->value : first_kept.value - 1;
+  if (a.to && *a.to > last)
+    gaps.push_back({"slots_missing", fmt::format("this store's log ends with slot {}, before --to {}", last, *a.to)});
   return printer.end_list(std::move(gaps));
 }
 

@@ -7,6 +7,7 @@
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
 #include "node/os/clocks.hpp"
+#include "node/restore_marks.hpp"
 
 namespace breakwater::cli {
 
@@ -178,7 +179,14 @@ CommandResult run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const WrittenExport written = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
-  return export_result(a, audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
+  CommandResult result =
+      export_result(a, audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
+  for (const RestoreMark& mark : restore_marks(cluster)) {
+    result.gaps.push_back(
+        {"stale", fmt::format("{} is written, but its group was restored as the group {}", a.file, mark.successor),
+         "export that group, with its --dir", kAllowStale, a.allows_stale});
+  }
+  return result;
 }
 
 CommandResult run_import(const GlobalOptions& options, const FileArguments& a) {

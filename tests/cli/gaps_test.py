@@ -1,5 +1,7 @@
 """Exit code 0 means complete and confirmed. A command that lacks something fails, unless an option names that loss."""
 
+import os
+import pathlib
 import shutil
 
 from admin.backup.restore_claims_test import damage, places_of
@@ -39,6 +41,9 @@ class Reading(GapTest):
         done = self.cluster.run("changes")
         self.assertEqual(("booking=ben" in done.stdout, done.stderr), (True, ""))
         self.assertNotIn("gaps", self.cluster.ask("group", "show"))
+        self.assertNotIn("gaps", self.cluster.ask("store", "export", self.cluster.tmp / "copy of changes"))
+        self.assertIn("log ends with slot", self.cluster.run("changes", "--after", 999, expect=1).stderr)
+        self.assertEqual(self.cluster.ask("log", "--id", 0, "--to", 999, expect=3)["gaps"][0]["kind"], "slots_missing")
 
     @full_tier
     def test_changes_has_a_booking_whose_leader_has_died_since(self):
@@ -68,6 +73,19 @@ class Stores(GapTest):
         self.cluster.run("store", "verify", file, "--allow-stale", expect=3)
         self.assertNotIn("gaps", self.cluster.ask("store", "verify", self.cluster.export(2)))
         self.expect_gap("stale", "--allow-stale", "client", "list", "--timeout", 0.2)
+
+    def test_so_does_one_whose_replica_still_runs(self):
+        self.cluster.launch()
+        self.cluster.reserve("order-0")
+        self.cluster.reserve("order-1")
+        self.cluster.wait_for_agreement()
+        self.cluster.stop()  # the slots move from the write-ahead log to LMDB
+        self.cluster.start()
+        with open(self.cluster.replica_dir(1) / "store/data.mdb", "r+b", buffering=0) as file:
+            for offset in places_of("order-1", pathlib.Path(file.name)):
+                os.pwrite(file.fileno(), b"O", offset)
+        export = self.cluster.ask("store", "export", "--id", 1, self.cluster.tmp / "backup", "--timeout", 0.5, expect=3)
+        self.assertEqual((export["gaps"][0]["kind"], export["last_slot"]), ("damaged", 2))
 
     @full_tier
     def test_log_fails_for_slots_that_were_asked_for_and_are_gone(self):
@@ -117,3 +135,7 @@ class Restoring(GapTest):
         for name, into, *words in (("plan", second, "--until", 1), ("sign", ()), ("apply", second)):
             self.expect_refusal("--abandon-successor", name, "again", into, *words)
             self.step(name, "again", *into, *words, "--abandon-successor")
+
+        former = self.cluster.replica_dir(0) / "store.former"
+        retired = self.cluster.run("store", "export", "--from", former, self.cluster.tmp / "retired", expect=3)
+        self.assertIn("its group was restored as", retired.stderr)

@@ -197,6 +197,10 @@ class InputLimits(SharedClusterTest):
         done = self.run_capped(TRACE, self.write(TRACE_HEADER + "".join(lines)), memory=4 * GIB, seconds=120)
         self.assertIn("no replica runs", done.stderr)
 
+    def test_a_trace_has_a_limit_on_its_nights(self):
+        stays = "booked,arrival,nights,class\n" + "2030-01-01,2030-02-01,128,C\n" * (20_000_000 // 128 + 1)
+        self.expect_refused(TRACE, self.write(stays), "20,000,000 nights")
+
     def test_the_start_of_a_trace_may_end_inside_quotes(self):
         text = TRACE_HEADER.replace("\n", ",note\n") + 'd,cancel,V,C,1,"' + "a note\n" * 100_000 + '"\n'
         self.assertIn("no replica runs", self.run_capped(TRACE, self.write(text)).stderr)
