@@ -41,12 +41,13 @@ class Oracle(ClusterTest):
 
     @full_tier
     def test_a_wrong_expectation_is_noticed(self):
-        """The group has three suites in each class, and keeps them whatever capacity the comparison gives to the
-        replay.
-        """
+        """The oracle does not know that one suite of each class is closed."""
         trace = make_trace(self.cluster, 1, 60)
         for voyage, suite_class in {
             (voyages[0], suite_class) for _, voyages, suite_class, _ in booking_oracle.read(trace)
         }:
-            self.cluster.open(voyage, suite_class, 3)
+            self.cluster.open(voyage, suite_class, 2)
+            self.cluster.run(
+                "book", "--as", "operator", "close-suite", "--voyage", voyage, "--suite", f"{suite_class}-1"
+            )
         self.assertIn("they differ", self.compare(trace, "default=2", expect=1))

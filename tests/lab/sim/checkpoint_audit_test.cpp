@@ -345,12 +345,12 @@ BOOST_AUTO_TEST_CASE(other_leaves_than_those_of_the_root_are_damage) {
 // Each instance stores `next` under each command, and then advances it by `step`.
 struct Stamps final : TextStateMachine {
   static inline int next = 0, step = 0;
-  static constexpr OwnService kService{[]() -> std::unique_ptr<StateMachine> { return std::make_unique<Stamps>(); },
-                                       [](std::uint64_t) { return std::string("stamp"); }};
   std::string run(const std::string& command, const CommandContext&) override {
     return put(command, std::to_string(next += step)) ? "done" : "failed";
   }
 };
+constexpr OwnService kStampService{[]() -> std::unique_ptr<StateMachine> { return std::make_unique<Stamps>(); },
+                                   [](std::uint64_t) { return std::string("stamp"); }};
 
 BOOST_AUTO_TEST_CASE(an_own_service_whose_states_differ_before_any_checkpoint_is_not_safe) {
   struct Case {
@@ -359,7 +359,7 @@ BOOST_AUTO_TEST_CASE(an_own_service_whose_states_differ_before_any_checkpoint_is
   };
   for (const std::string engine : kEngines) {
     for (const Case& c : {Case{0, 0, ""}, Case{1, 0, "found that its state"}, Case{0, 1, "not deterministic"}}) {
-      Story story(engine, Stamps::kService);
+      Story story(engine, kStampService);
       Stamps::step = c.step_in_replicas;
       story.send(1, {to_bytes("stamp")});
       const Disks disks = story.disks();
