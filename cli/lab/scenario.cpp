@@ -23,11 +23,13 @@ namespace breakwater::cli {
 
 namespace {
 
+constexpr const char* kAllowUnchecked = "--allow-unchecked";
+
 struct ScenarioArguments {
   std::string file, report, steps, keep, out, mutant, seeds;
   std::optional<std::uint64_t> seed;
   std::string receipts;
-  bool live = false;
+  bool live = false, allows_unchecked = false;
 
   scenario::Target target() const { return live ? scenario::Target::live : scenario::Target::simulator; }
 };
@@ -199,8 +201,10 @@ CommandResult play_scenario(const GlobalOptions& options, const ScenarioArgument
 
   CommandResult result = verdict_result(played, run.verdict);
   // The simulator sees each decision as it is made. On real processes, only the audit can confirm safety.
-  if (a.live && run.verdict.safe && !run.verdict.audit.uncertainties.empty())
-    result.gaps = {{"unchecked", "the audit could not check everything, so the run may not be safe"}};
+  if (a.live && played.expect.safe == true && run.verdict.safe && !run.verdict.audit.uncertainties.empty()) {
+    result.gaps = {{"unchecked", "the file expects safe = true, but the audit could not check everything", "",
+                    kAllowUnchecked, a.allows_unchecked}};
+  }
   if (!a.receipts.empty()) save_proofs(played, run.verdict, a.receipts, result);
   result.json["mutant"] = or_null(played.mutant);
   result.json.update(more);
@@ -359,7 +363,10 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
     each.add_option("--report", a->report, "write an HTML page with the message diagrams to this file");
 
   run.add_option("--seeds", a->seeds, "A..B: play the scenario with each of these seeds");
-  run.add_flag("--live", a->live, "play the scenario on real processes instead of the simulator");
+  const Option live = run.add_flag("--live", a->live, "play the scenario on real processes instead of the simulator");
+  run.add_flag(kAllowUnchecked, a->allows_unchecked,
+               "with --live: succeed even if the audit could not check everything")
+      .needs(live);
   run.add_option("--steps", a->steps,
                  "write the protocol steps of the correct replicas to this file; scripts/dev/check-steps checks them "
                  "against the specification");

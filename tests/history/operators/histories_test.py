@@ -60,9 +60,10 @@ class Coverage(unittest.TestCase):
     def test_each_kind_of_change_has_a_step(self):
         # A history restores on one machine. The test of the runbook makes a plan with requests.
         # Only a clock that was far ahead calls for --risk-double-execution: tests/admin/health/wrong_clock_test.py.
+        named_by_refusal = "--risk-lost-slots", "--abandon-successor"  # a history gives what a refusal asks for
         for command, file, exempt in (
             ("change", "steps.py", {"--as"}),
-            ("restore plan", "restores.py", {"--request", "--risk-double-execution"}),
+            ("restore plan", "restores.py", {"--request", "--risk-double-execution", *named_by_refusal}),
         ):
             options = set(re.findall(r"(?m)^  (--[a-z-]+)", run_program("group", *command.split(), "--help").stdout))
             self.assertIn("--move", options)

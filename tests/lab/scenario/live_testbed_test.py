@@ -72,9 +72,16 @@ class LiveTestbed(ClusterTest):
         self.expect_nothing_left()
         return json.loads(done.stdout)
 
+    def test_safety_that_the_audit_cannot_confirm_is_no_success(self):
+        """Replica 2 has executed nothing, so the stores have no slot in common."""
+        self.assertIn("--allow-unchecked", self.cluster.finish(self.begin(ACROSS_A_RESTART), expect=3).stderr)
+
     def test_rules_and_counts_outlive_a_kill_and_the_kept_cluster_starts(self):
         self.assertTrue(
-            all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", self.cluster.dir)["rules"])
+            all(
+                rule["fired"] > 0
+                for rule in self.play(ACROSS_A_RESTART, "--allow-unchecked", "--keep", self.cluster.dir)["rules"]
+            )
         )
         self.cluster.run("start", "--detach")
         self.cluster.run("book", "show", "--booking", "last-buyer")

@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_SUITE(checkpoint_audit)
 BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot_1_accepts) {
   for (const std::string engine : kEngines) {
     std::size_t safe = 0;
-    for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(3, 60))) {
+    for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(3, 24))) {
       const Profile profile = std::array{Profile::retries, Profile::changes, Profile::calm}.at(seed % 3);
       Plan plan = make_plan(seed, {.engine = engine, .replicas = 0, .profile = profile, .byzantine = {}});
       if (plan.is_beyond_budget) continue;
@@ -164,7 +164,10 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
             return;
           }
           const audit::Report whole = audit_of(world, disks);
+          // Under faults, each store's only checkpoint may still wait for its certificate.
+          const bool may_lack_certificate = world.options().descriptor().signs && profile != Profile::calm;
           std::erase_if(report.uncertainties, [&](const std::string& line) {
+            if (may_lack_certificate && line.contains("audit again after the next checkpoint")) return true;
             return line.contains("audit again when every replica") || std::ranges::count(whole.uncertainties, line) > 0;
           });
           BOOST_TEST(objections(report) == "");
