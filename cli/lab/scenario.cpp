@@ -192,6 +192,17 @@ CommandResult run_with_seeds(const ScenarioArguments& a, scenario::Scenario play
           failures.empty() ? kDone : kRefused};
 }
 
+// A replica that crashes early leaves the stores without a slot in common. That hides nothing, if the audit has
+// recomputed all slots and has no other doubt.
+bool has_checked_all(const audit::Report& report) {
+  if (report.uncertainties.empty()) return true;
+  const auto covers_all = [&](const audit::RecomputedSlots& run) {
+    return run.covers({}, SequenceNumber(report.slots));
+  };
+  return report.uncertainties.size() == 1 && report.to < report.from && report.missing.empty() &&
+         report.damage.empty() && std::ranges::any_of(report.recomputed, covers_all);
+}
+
 // Plays the scenario, and writes the files that the options ask for. `more` has further fields for the result's JSON.
 CommandResult play_scenario(const GlobalOptions& options, const ScenarioArguments& a, const scenario::Scenario& played,
                             Json more) {
@@ -201,7 +212,7 @@ CommandResult play_scenario(const GlobalOptions& options, const ScenarioArgument
 
   CommandResult result = verdict_result(played, run.verdict);
   // The simulator sees each decision as it is made. On real processes, only the audit can confirm safety.
-  if (a.live && played.expect.safe == true && run.verdict.safe && !run.verdict.audit.uncertainties.empty()) {
+  if (a.live && played.expect.safe == true && run.verdict.safe && !has_checked_all(run.verdict.audit)) {
     result.gaps = {{"unchecked", "the file expects safe = true, but the audit could not check everything", "",
                     kAllowUnchecked, a.allows_unchecked}};
   }

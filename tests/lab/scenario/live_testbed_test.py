@@ -73,15 +73,13 @@ class LiveTestbed(ClusterTest):
         return json.loads(done.stdout)
 
     def test_safety_that_the_audit_cannot_confirm_is_no_success(self):
-        """Replica 2 has executed nothing, so the stores have no slot in common."""
-        self.assertIn("--allow-unchecked", self.cluster.finish(self.begin(ACROSS_A_RESTART), expect=3).stderr)
+        wiped = "slots = 4\nstep = [{at_slot = 2, action = 'wipe-disk', replica = 3}]\nexpect = {safe = true}"
+        self.assertIn("--allow-unchecked", self.cluster.finish(self.begin(wiped), expect=3).stderr)
+        self.assertTrue(self.play(wiped, "--allow-unchecked")["gaps"][0]["accepted"])
 
     def test_rules_and_counts_outlive_a_kill_and_the_kept_cluster_starts(self):
         self.assertTrue(
-            all(
-                rule["fired"] > 0
-                for rule in self.play(ACROSS_A_RESTART, "--allow-unchecked", "--keep", self.cluster.dir)["rules"]
-            )
+            all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", self.cluster.dir)["rules"])
         )
         self.cluster.run("start", "--detach")
         self.cluster.run("book", "show", "--booking", "last-buyer")
