@@ -31,7 +31,9 @@ void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::v
       continue;
     }
     credit_ -= bytes;
-    read->event.ms = now_ms - std::min(now_ms, report.clock_ms - std::min(report.clock_ms, read->event.ms));
+    // Each report has a delay of its own. The replica's events must keep their order all the same.
+    const std::uint64_t age_ms = report.clock_ms - std::min(report.clock_ms, read->event.ms);
+    read->event.ms = last_ms_ = std::min(now_ms, std::max(last_ms_, now_ms - std::min(now_ms, age_ms)));
     out.push_back(std::move(read->event));
   }
   out.push_back({"status",

@@ -24,6 +24,7 @@ class ReportReader {
   const ReplicaId replica_;
   std::uint64_t first_ = 0, last_ = 0;  // the numbers of the replica's first event, and of the last one taken
   std::uint64_t missed_ = 0;            // events that the replica dropped before we asked, or that we refused
+  std::uint64_t last_ms_ = 0;           // the time of the last event taken, on our clock
   std::size_t credit_ = kMaxEventBytes;
   std::map<std::string, events::Value> suites_;
 };

@@ -163,6 +163,20 @@ BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_droppe
   BOOST_TEST(out.back().number("missed") == 3u + 3u);
 }
 
+BOOST_AUTO_TEST_CASE(events_keep_their_order_when_a_report_is_late) {
+  gateway::ReportReader report_reader(kOne);
+  const auto time_of = [&](std::uint64_t slot, std::uint64_t clock_ms, std::uint64_t now_ms) {
+    StatusReport report;
+    report.clock_ms = clock_ms;
+    report.events = line_of(decided(slot), slot) + "\n";
+    std::vector<Event> out;
+    report_reader.take(report, now_ms, out);
+    return out.front().ms;
+  };
+  const std::uint64_t first_ms = time_of(1, 6000, 90'300);  // this report has taken 300 ms longer
+  BOOST_TEST(time_of(2, 6500, 90'500) >= first_ms);
+}
+
 BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
   gateway::ReportReader report_reader(kOne);
   std::vector<Event> out;
