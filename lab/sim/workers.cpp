@@ -108,12 +108,7 @@ class Seeds {
  public:
   Seeds(std::uint64_t first, std::uint64_t last, const RunSeed& run_seed, bool stop_at_first)
       : next_(first), left_(last - first + 1), run_seed_(run_seed), stop_at_first_(stop_at_first) {}
-  ~Seeds() {
-    for (const Worker& worker : workers_) {
-      ::kill(worker.child.pid, SIGKILL);
-      reap_child(worker.child);
-    }
-  }
+  ~Seeds() { std::ranges::for_each(workers_, kill); }
 
   std::expected<Totals, std::string> run(std::uint32_t jobs, const std::function<void(const Totals&)>& progress) {
     while (true) {
@@ -121,13 +116,28 @@ class Seeds {
       if (error_ && totals_.failures.empty()) return std::unexpected(*error_);
       if (error_ || workers_.empty()) break;  // a violation matters more than the error
       poll_workers();
+      std::ranges::sort(totals_.failures, {}, &FailedSeed::seed);
+      if (must_stop()) keep_only_first_failure();
       progress(totals_);
     }
-    std::ranges::sort(totals_.failures, {}, &FailedSeed::seed);
     return std::move(totals_);
   }
 
  private:
+  static void kill(const Worker& worker) {
+    ::kill(worker.child.pid, SIGKILL);
+    reap_child(worker.child);
+  }
+
+  // The workers of lower seeds go on, because one of those may fail too.
+  void keep_only_first_failure() {
+    totals_.failures.resize(1);
+    std::erase_if(workers_, [this](const Worker& worker) { return is_past_first(worker) && (kill(worker), true); });
+  }
+  bool is_past_first(const Worker& worker) const {
+    return stop_at_first_ && std::ranges::any_of(totals_.failures, [&](const auto& f) { return f.seed < worker.next; });
+  }
+
   void start_next() {
     const std::uint64_t seeds = std::min(left_, kChunk);
     start(next_, seeds);
@@ -159,7 +169,7 @@ class Seeds {
     if (!receive_from(worker.child, worker.pending)) return false;
     for (;;) {
       const ByteView report = Reader(worker.pending).blob(kMaxReportBytes);
-      if (report.empty()) return true;  // the rest is still to come
+      if (report.empty() || is_past_first(worker)) return true;  // the rest is still to come, or is not wanted
       add_report(totals_, worker.next++, Reader(report));
       --worker.left;
       worker.pending.erase(worker.pending.begin(), worker.pending.begin() + 4 + std::ssize(report));
@@ -170,7 +180,7 @@ class Seeds {
     const Worker worker = workers_[index];
     workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(index));
     const int status = reap_child(worker.child);
-    if (worker.left == 0) return;
+    if (worker.left == 0 || is_past_first(worker)) return;
     if (was_killed(status)) {
       error_ = fmt::format("the process of seed {} was killed; if memory ran out, lower --jobs", worker.next);
       return;

@@ -24,8 +24,8 @@ struct Totals {
 using RunSeed = std::function<RunResult(std::uint64_t seed)>;
 
 // Runs the seeds first..last in `jobs` processes. If a process dies, its seed gets the violation "crash" and another
-// process continues. With `stop_at_first`, nothing starts after a violation. Calls `progress` often.
-// The caller has called crypto_init(). The error says which limit of the machine to raise.
+// process continues. With `stop_at_first`, it ends at the lowest seed that fails, and reports no other. Calls
+// `progress` often. The caller has called crypto_init(). The error says which limit of the machine to raise.
 std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t last, const RunSeed& run_seed,
                                              std::uint32_t jobs, bool stop_at_first,
                                              const std::function<void(const Totals&)>& progress);

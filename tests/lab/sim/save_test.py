@@ -124,6 +124,14 @@ class Save(InFolder):
             (played["as_expected"], played["violation"]["detail"]), (False, seeded["violations"][0]["detail"])
         )
 
+    def test_first_reports_only_the_lowest_seed_that_fails(self):
+        words = ("sim", "--engine", "raft", "--byzantine", "0=equivocate", "--commands", 10, "--seeds")
+        failed = [violation["seed"] for violation in self.report(*words, "1..6")["violations"]]
+        self.assertGreater(len(failed), 1)
+        for jobs in (1, 3):
+            first = self.report(*words, "1..200", "--first", "--jobs", jobs)
+            self.assertEqual([violation["seed"] for violation in first["violations"]], failed[:1])
+
     def test_the_faults_of_a_hostile_plan_are_read_and_survived(self):
         played = self.play(HOSTILE)
         self.assertEqual((played["differences"], len({each["step"] for each in played["steps"]})), ([], 8))
