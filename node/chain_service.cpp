@@ -83,6 +83,23 @@ void ChainService::note_refused_keys(const GroupReport& report) {
 
 void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
 
+// A change may replace every member that this replica knows. Then only those that the approved plan adds can tell it
+// that the change has happened. They get no more trust than anybody else: only an end certificate counts.
+void ChainService::ask_planned_members(Clock::time_point now) {
+  const Chain& chain = parts_.reconfigurator.chain();
+  const PlannedChange* const plan = parts_.reconfigurator.replica().group().plan();
+  if (plan == nullptr || plan->ends != chain.latest().name) return planned_discovery_.stop();
+
+  Configuration added = plan->next;
+  for (const auto& [id, known] : chain.latest().configuration.replicas) {
+    std::erase_if(added.replicas, [&](const auto& planned) {
+      return !known.is_vacant() && planned.second.host == known.host && planned.second.client_port == known.client_port;
+    });
+  }
+  if (added.replicas.empty()) return planned_discovery_.stop();
+  if (!planned_discovery_.is_running() || added != planned_) planned_discovery_.start(chain, planned_ = added, now);
+}
+
 void ChainService::tick() {
   const Clock::time_point now = parts_.clocks.steady();
   Reconfigurator& reconfigurator = parts_.reconfigurator;
@@ -95,13 +112,16 @@ void ChainService::tick() {
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
   if (!any_discovery_.is_running() && now - reached_quorum_at_ >= Discovery::kAfter)
     any_discovery_.start(reconfigurator.chain(), now);
+  if (any_discovery_.is_running()) ask_planned_members(now);
   if (!member_discovery_.is_running() && reconfigurator.member_role() == MemberRole::leaves)
     member_discovery_.start(reconfigurator.chain(), now);
 
   using enum ReplicaLinks::Outcome;
-  any_discovery_.poll(now, {}, [&](ReplicaId, const ChainResponse& answer) {
-    return reconfigurator.take(answer) ? progress : no_progress;
-  });
+  for (Discovery* const discovery : {&any_discovery_, &planned_discovery_}) {
+    discovery->poll(now, {}, [&](ReplicaId, const ChainResponse& answer) {
+      return reconfigurator.take(answer) ? progress : no_progress;
+    });
+  }
   member_discovery_.poll(now, {}, [&](ReplicaId from, const ChainResponse& answer) {
     return reconfigurator.take(answer, from) ? progress : no_progress;
   });

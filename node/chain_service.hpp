@@ -20,6 +20,7 @@ class ChainService {
   void reset_discovery() {
     any_discovery_.stop();
     member_discovery_.stop();
+    planned_discovery_.stop();
     reached_quorum_at_ = parts_.clocks.steady();
   }
 
@@ -31,6 +32,7 @@ class ChainService {
   void count_newcomer_request(ClientId learner);
   void note_refused_keys(const GroupReport& report);
   void refuse(RejectReason reason);
+  void ask_planned_members(Clock::time_point now);
 
   const NodeParts& parts_;
   std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // by newcomer (a replica that is about to join)
@@ -38,6 +40,8 @@ class ChainService {
   const OpenClientTransport open_ = std::bind_front(&Environment::open, &parts_.environment);
   Discovery any_discovery_{Discovery::Asks::anybody, parts_.cluster.limits, open_};
   Discovery member_discovery_{Discovery::Asks::members, parts_.cluster.limits, open_};
+  Discovery planned_discovery_{Discovery::Asks::anybody, parts_.cluster.limits, open_};
+  Configuration planned_;  // whose members planned_discovery_ asks
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady();
 };
 

@@ -8,7 +8,7 @@
 
 namespace breakwater::sim {
 
-ClientProcess::ClientProcess(Context& context, const Group& group, Network& network,
+ClientProcess::ClientProcess(Context& context, const Group& group, Network& network, const Hosts& hosts,
                              const ClientCredentials& credentials, SessionId session, Chain chain)
     : Party(context),
       id_(credentials.id),
@@ -26,9 +26,11 @@ ClientProcess::ClientProcess(Context& context, const Group& group, Network& netw
                            open,
                            random};
   parts.scheme = &group.crypto();
-  // Its cluster.toml is brought up to date only when the client's own discovery has failed once.
-  parts.load_chain = [&group, has_tried = false]() mutable {
-    return std::exchange(has_tried, true) ? std::optional(group.history()) : std::nullopt;
+  // Its cluster.toml is brought up to date only when it has tried to find the group, and nobody is sure to tell it.
+  parts.load_chain = [this, &group, &hosts, has_tried = false]() mutable -> std::optional<Chain> {
+    const Configuration& known = client_->chain().latest().configuration;
+    if (!std::exchange(has_tried, true) || tells_of_changes(known, hosts, group.history())) return std::nullopt;
+    return group.history();
   };
   as_party([&] { client_.emplace(std::move(parts), now()); });
 

@@ -1,6 +1,7 @@
 // The processes of simulated clients. A correct one drives the GroupClient that we ship.
 #pragma once
 
+#include "lab/sim/cluster/host/host.hpp"
 #include "lab/sim/network/transports.hpp"
 #include "sdk/client/call_queue.hpp"
 
@@ -16,8 +17,8 @@ struct ClientCredentials {
 class ClientProcess final : public Party {
  public:
   // It numbers its requests in `session`, and at first knows the configurations of `chain`.
-  ClientProcess(Context& context, const Group& group, Network& network, const ClientCredentials& credentials,
-                SessionId session, Chain chain);
+  ClientProcess(Context& context, const Group& group, Network& network, const Hosts& hosts,
+                const ClientCredentials& credentials, SessionId session, Chain chain);
 
   // These are told of each request that the process signs, and of each reply that it reads.
   std::function<void(const RequestPtr&)> on_request;

@@ -62,7 +62,7 @@ ClientProcess& Clients::start_process(ClientId id, SessionId session) {
   // Every other desk has an old cluster.toml, and must find the later configurations by itself.
   const Chain& history = group_.history();
   const bool is_outdated = id.value % 2 == 1 && role_of(id) != ClientRole::operator_role;
-  auto made = std::make_unique<ClientProcess>(context_, group_, network_, credentials_of(id), session,
+  auto made = std::make_unique<ClientProcess>(context_, group_, network_, hosts_, credentials_of(id), session,
                                               is_outdated ? history.up_to(history.entries().front()) : history);
   ClientProcess& process = *made;
   processes_.push_back(std::move(made));

@@ -15,19 +15,13 @@ const Operator& GroupChanges::start(Change change, std::optional<Proposal> propo
 void GroupChanges::tick() {
   for (Operator& each : operators_) each.act();
 
-  // The one case in which a host needs its operator: each other host that it knows has left the group, or has missed
-  // the change too and is no member any more.
-  const auto is_outdated = [&](const Host& host) {
-    return host.is_up() && host.reconfigurator().chain().latest().name != history_.latest().name;
-  };
-  const auto is_member = [&](ReplicaId id) { return history_.latest().configuration.replicas.contains(id); };
+  // A host needs its operator only if it cannot find the group by itself.
   for (Host& host : hosts_) {
-    if (!is_outdated(host)) continue;
-    const auto cannot_tell = [&](const auto& other) {
-      const Host& known = hosts_[other.first.value];
-      return &known == &host || known.is_free() || (is_outdated(known) && !is_member(other.first));
-    };
-    if (std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, cannot_tell))
+    if (!host.is_up() || host.reconfigurator().chain().latest().name == history_.latest().name) continue;
+    const ChainEntry& known = host.reconfigurator().chain().latest();
+    const PlannedChange* const plan = host.replica().group().plan();
+    const auto can_ask = [&](const Configuration& asked) { return tells_of_changes(asked, hosts_, history_, &host); };
+    if (!can_ask(known.configuration) && !(plan != nullptr && plan->ends == known.name && can_ask(plan->next)))
       host.restart_with(history_);
   }
 }

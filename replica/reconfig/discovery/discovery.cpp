@@ -28,10 +28,9 @@ ReplicaLinks::Outcome follow_answer(Chain& chain, const ChainResponse& answer) {
   return chain.entries().size() > before ? ReplicaLinks::Outcome::progress : ReplicaLinks::Outcome::no_progress;
 }
 
-void Discovery::start(const Chain& chain, Clock::time_point now) {
+void Discovery::start(const Chain& chain, const Configuration& asked, Clock::time_point now) {
   constexpr int kQuestionsQueued = 16;
-  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(chain.latest().configuration),
-                               limits_};
+  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(asked), limits_};
   config.limits.high_water_mark = kQuestionsQueued;
   asked_.clear();
   for (auto& [id, server] : config.servers) {

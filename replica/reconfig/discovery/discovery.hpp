@@ -35,7 +35,9 @@ class Discovery {
       : whom_(whom), limits_(limits), links_(std::move(open)) {}
 
   // Opens new connections, to ask about the latest configuration of `chain`. If that fails, is_running() is false.
-  void start(const Chain& chain, Clock::time_point now);
+  void start(const Chain& chain, Clock::time_point now) { start(chain, chain.latest().configuration, now); }
+  // The same, but it asks the members of `asked`.
+  void start(const Chain& chain, const Configuration& asked, Clock::time_point now);
   void stop() { links_.close(); }
   bool is_running() const { return links_.is_open(); }
 

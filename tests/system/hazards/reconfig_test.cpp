@@ -32,6 +32,33 @@ BOOST_AUTO_TEST_CASE(a_member_that_alone_got_the_last_slot_stays_and_serves_it) 
   world.check_safe_and_live();
 }
 
+// All four members are replaced, and newcomer 7 lies. So the new group cannot do without newcomer 5.
+BOOST_AUTO_TEST_CASE(a_newcomer_that_misses_the_certificate_asks_the_members_of_its_plan) {
+  for (const bool has_last_slot : {true, false}) {
+    BOOST_TEST_INFO_SCOPE("it has " << (has_last_slot ? "" : "not ") << "executed the last slot");
+    ReconfigCluster world(changing("pbft", 7));
+    const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6, 7}, .remove = {0, 1, 2, 3}});
+    sim::Host& late = world.host(5);
+    // The members' end votes are held back, until the newcomer has all that it is to get.
+    world.network().filter([](ReplicaId, ReplicaId, const Message& m) { return chain_body<EndVote>(m) == nullptr; });
+    if (!has_last_slot) late.pause(10 * ReconfigCluster::kTimeoutMs);
+    world.ask_group(reconfigure);
+    BOOST_REQUIRE(!has_last_slot || world.soon([&] { return late.replica().group().end().has_value(); }));
+    late.pause(10 * ReconfigCluster::kTimeoutMs);
+    world.network().stall([&](sim::Party& dialer, sim::Party&) { return &dialer == &late; });
+    world.network().heal();
+    const auto has_left = [&](std::uint32_t id) { return world.host(id).is_free(); };
+    BOOST_REQUIRE(world.soon([&] { return has_left(0) && has_left(1) && has_left(2) && has_left(3); }));
+    BOOST_REQUIRE(late.reconfigurator().chain().reconfigurations().empty());
+
+    world.host(7).crash();
+    late.resume();
+    BOOST_TEST(world.soon([&] { return world.group_changes().has_begun(); }));
+    BOOST_TEST(!world.faults().counts().contains("cluster-file-copied"));
+    world.check_safe_and_live();
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
   ReconfigCluster world(changing("pbft", 3));
   const Reconfigure reconfigure = world.prepare({});

@@ -467,4 +467,14 @@ std::vector<Conviction> Host::convictions() const {
   return out;
 }
 
+bool tells_of_changes(const Configuration& asked, const Hosts& hosts, const Chain& history, const Host* asker) {
+  return std::ranges::any_of(asked.replicas, [&](const auto& entry) {
+    const Host& host = hosts[entry.first.value];
+    if (&host == asker || entry.second.is_vacant() || host.is_free() || host.is_byzantine()) return false;
+    const Member* const member = history.latest().configuration.member(entry.first);
+    if (!host.is_up() || (member != nullptr && !host.is_faulty(*member))) return true;
+    return host.reconfigurator().member_role() == MemberRole::leaves;
+  });
+}
+
 }  // namespace breakwater::sim

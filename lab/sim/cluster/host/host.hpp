@@ -129,4 +129,9 @@ class Host final : public Party, private Environment {
 
 using Hosts = std::deque<Host>;  // by host index; a twin that starts later must not move the others
 
+// Whether a member of `asked` other than `asker` is sure to tell a party that has missed a change: it is correct, and
+// it is a member of the latest configuration, or still leaves an earlier one. A learner has no port to answer on.
+bool tells_of_changes(const Configuration& asked, const Hosts& hosts, const Chain& history,
+                      const Host* asker = nullptr);
+
 }  // namespace breakwater::sim
