@@ -94,9 +94,9 @@ breakwater_part(client client -O2 sdk/client)
 breakwater_part(server store -O2 store store/lmdb store/wal)
 breakwater_part(server replica -O2 replica replica/reconfig/membership replica/transfer)
 breakwater_part(lab sim -O2 lab/sim lab/sim/adversary lab/sim/cluster lab/sim/cluster/host
-                lab/sim/crypto lab/sim/network lab/sim/oracles lab/sim/plan UNITS 3)
+                lab/sim/crypto lab/sim/network lab/sim/oracles UNITS 3)
 breakwater_part(server node -O2 node node/host node/monitoring node/os UNITS 2)
-breakwater_part(lab injection -O2 lab/injection)
+breakwater_part(lab injection -O2 lab/injection lab/process)
 breakwater_part(server verification -O2 node/verification)
 breakwater_part(lab bench -O2 bench bench/live)
 breakwater_part(server audit -O1 audit audit/export audit/models)
@@ -107,8 +107,9 @@ breakwater_part(server feed -O1 gateway/feed)
 breakwater_part(server gateway -O1 gateway gateway/api gateway/dashboard UNITS 2)
 breakwater_part(server admin -Og admin admin/backup admin/health admin/process admin/reconfig
                 admin/stores UNITS 2)
-breakwater_part(lab scenario -Og lab/csv lab/scenario lab/scenario/file lab/live UNITS 3)
-breakwater_part(lab pages -Og lab/pages lab/pages/charts lab/trace)
+breakwater_part(lab scenario -Og lab/csv lab/fault lab/fault/kinds lab/scenario lab/scenario/draw lab/scenario/file
+                lab/live UNITS 3)
+breakwater_part(lab pages -Og charts lab/pages lab/trace)
 breakwater_part(lab report -Og bench/report)
 breakwater_part(server cli -Og cli cli/commands cli/output UNITS 3)
 breakwater_part(lab lab_cli -Og cli/lab cli/lab/output UNITS 2)
@@ -159,6 +160,14 @@ if(BREAKWATER_LAB)
   breakwater_embed(scenario lab/scenario/embedded_files.hpp lesson_files ${lessons})
   file(GLOB lab_web CONFIGURE_DEPENDS lab/pages/web/*)
   breakwater_embed(pages lab/pages/web_files.hpp lab_web_files ${lab_web})
+  breakwater_embed(pages charts/svg.hpp charts::chart_files ${PROJECT_SOURCE_DIR}/charts/chart.css)
+  file(GLOB bench_web CONFIGURE_DEPENDS bench/report/web/*)
+  breakwater_embed(report bench/report/report.hpp bench::report_files ${bench_web})
+
+  # lab/fault/fault.hpp includes this, so a new kind of fault needs no line for its header.
+  file(GLOB fault_kinds CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} lab/fault/kinds/*.hpp)
+  list(JOIN fault_kinds "\"\n#include \"" fault_kinds)
+  file(CONFIGURE OUTPUT ${generated}/fault_kinds.hpp CONTENT "#include \"${fault_kinds}\"\n")
 endif()
 
 add_custom_target(bw_version BYPRODUCTS ${generated}/version.cpp VERBATIM

@@ -21,26 +21,24 @@ std::vector<Step> steps_of_colluders(const adversary::Strategy& strategy, Trigge
   const std::string text = fmt::format("{}:with={}", strategy.name, fmt::join(events::numbers_of(ids), "+"));
   std::vector<Step> steps;
   steps.reserve(ids.size());
-  for (const ReplicaId id : ids) steps.push_back({when, scenario::SetStrategy{id, text}});
+  for (const ReplicaId id : ids) steps.push_back({when, fault::SetStrategy{id, text}});
   return steps;
 }
 
 std::vector<Step> steps_that_meet_need(const adversary::Strategy& strategy, Trigger when) {
-  const auto plays = [&](ReplicaId role) { return Step{when, scenario::SetStrategy{role, strategy.text}}; };
-  const auto cuts_off = [&](ReplicaId role) { return Step{when, scenario::SetLinks{{role}, {}, kCut}}; };
-  const Step heals{{Trigger::Kind::after_ms, kCutMs}, scenario::Heal{}};
+  const auto plays = [&](ReplicaId role) { return Step{when, fault::SetStrategy{role, strategy.text}}; };
+  const auto cuts_off = [&](ReplicaId role) { return Step{when, fault::SetLinks{{{role}, {}, kCut}}}; };
+  const Step heals{{Trigger::Kind::after_ms, kCutMs}, fault::Heal{}};
   switch (strategy.lab->find_strategy(strategy.name)->need) {
-    case adversary::Need::to_follow: return {plays(scenario::kBackup)};
-    case adversary::Need::leader_change: return {plays(scenario::kSuccessor), cuts_off(scenario::kPrimary), heals};
-    case adversary::Need::returning_peer: return {plays(scenario::kPrimary), cuts_off(scenario::kBackup), heals};
+    case adversary::Need::to_follow: return {plays(fault::kBackup)};
+    case adversary::Need::leader_change: return {plays(fault::kSuccessor), cuts_off(fault::kPrimary), heals};
+    case adversary::Need::returning_peer: return {plays(fault::kPrimary), cuts_off(fault::kBackup), heals};
     case adversary::Need::lone_candidate:
-      return {plays(scenario::kSuccessor),
-              {when, scenario::SetLinks{{scenario::kPrimary}, {scenario::kBackup}, kCut}},
-              heals};
+      return {plays(fault::kSuccessor), {when, fault::SetLinks{{{fault::kPrimary}, {fault::kBackup}, kCut}}}, heals};
     case adversary::Need::to_lead:
     case adversary::Need::nothing: break;
   }
-  return {plays(scenario::kPrimary)};
+  return {plays(fault::kPrimary)};
 }
 
 }  // namespace
@@ -55,9 +53,9 @@ std::expected<std::vector<Step>, std::string> steps_of_fault(const std::string& 
   if (!is_backup && word != "primary" && word != "leader")
     return std::unexpected(fmt::format("any replica may lead; write primary={0} or backup={0}", what));
 
-  const ReplicaId role = is_backup ? scenario::kBackup : scenario::kPrimary;
+  const ReplicaId role = is_backup ? fault::kBackup : fault::kPrimary;
   const Trigger when{Trigger::Kind::at_ms, at_ms};
-  if (what == kCrashFault) return std::vector<Step>{{when, scenario::Crash{role}}};
+  if (what == kCrashFault) return std::vector<Step>{{when, fault::Crash{role}}};
 
   const auto strategy = adversary::parse_strategy(what, engine);
   if (!strategy) return std::unexpected(strategy.error() + "; or give crash");
@@ -67,8 +65,7 @@ std::expected<std::vector<Step>, std::string> steps_of_fault(const std::string& 
     if (is_backup) return std::unexpected("colluders need the primary; leave out the role");
     return steps_of_colluders(*strategy, when);
   }
-  return has_role ? std::vector<Step>{{when, scenario::SetStrategy{role, what}}}
-                  : steps_that_meet_need(*strategy, when);
+  return has_role ? std::vector<Step>{{when, fault::SetStrategy{role, what}}} : steps_that_meet_need(*strategy, when);
 }
 
 std::vector<std::string> all_faults(std::string_view engine) {

@@ -40,7 +40,7 @@ double arrival_of(std::uint32_t count, std::vector<double> times) {
 
 // Each replica sends a vote to all at its time in `sent`. Returns when each replica has `count` votes.
 // A replica needs the proposal too, and has its own vote at once.
-std::vector<double> after_votes(const scenario::Delays& delays, const std::vector<double>& sent, std::uint32_t count) {
+std::vector<double> after_votes(const Delays& delays, const std::vector<double>& sent, std::uint32_t count) {
   std::vector<double> done;
   for (std::size_t to = 0; to < sent.size(); ++to) {
     std::vector<double> votes = sent;
@@ -182,7 +182,7 @@ CriticalPath critical_path_of(const GroupKind& kind) {
 }
 
 // Times count from the moment at which the leader has the request and proposes it. The proposal is its first vote.
-double latency_bound_ms(const EngineDescriptor& engine, const scenario::Delays& delays) {
+double latency_bound_ms(const EngineDescriptor& engine, const Delays& delays) {
   const Quorums quorums = engine.quorums(static_cast<std::uint32_t>(delays.client.size()));
   std::vector<double> times = delays.between[0];
   for (std::uint32_t phase = 0; phase < engine.vote_phases; ++phase) times = after_votes(delays, times, quorums.quorum);

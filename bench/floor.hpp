@@ -36,7 +36,7 @@ CriticalPath critical_path_of(const GroupKind& kind);
 
 // The time from a client's request to its outcome, if replica 0 leads and only the links take time. It follows the
 // messages of the normal case. The caller guarantees enough replicas for the engine.
-double latency_bound_ms(const EngineDescriptor& engine, const scenario::Delays& delays);
+double latency_bound_ms(const EngineDescriptor& engine, const Delays& delays);
 // The same for a case's regions. If the lead may move, it is that of the best leader. Zero without regions.
 double region_bound_ms(const BenchCase& bench_case);
 

@@ -7,10 +7,10 @@
 #include <cmath>
 
 #include "bench/workload.hpp"
+#include "charts/figure.hpp"
 #include "core/text/listed.hpp"
 #include "core/text/named_replicas.hpp"
 #include "core/text/plural.hpp"
-#include "lab/pages/charts/figure.hpp"
 
 namespace breakwater::bench {
 

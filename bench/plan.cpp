@@ -8,8 +8,8 @@
 #include "bench/fault_scenario.hpp"
 #include "bench/headline.hpp"
 #include "bench/workload.hpp"
+#include "charts/figure.hpp"
 #include "core/text/plural.hpp"
-#include "lab/pages/charts/figure.hpp"
 #include "lab/scenario/file.hpp"
 #include "replica/reconfig/configuration.hpp"
 
@@ -159,8 +159,8 @@ std::expected<BenchCase, std::string> case_of(GroupKind kind, const Combination&
     c.scenario.steps = *steps;
   }
   for (const scenario::Step& step : c.scenario.steps) {
-    const auto* const strategy = std::get_if<scenario::SetStrategy>(&step.action);
-    if (strategy != nullptr && !scenario::is_role(strategy->replica)) c.scenario.byzantine.insert(strategy->replica);
+    const auto* const strategy = step.as<fault::SetStrategy>();
+    if (strategy != nullptr && !fault::is_role(strategy->replica)) c.scenario.byzantine.insert(strategy->replica);
   }
 
   // What the options have added must pass the checks of a file.

@@ -75,51 +75,15 @@ void occupy_standard_descriptors() {
   }
 }
 
-// The commands that use no cluster, and those that wait for a group. "scenario" also covers "scenario run", and so on.
-constexpr std::string_view kWithoutCluster[] = {
-    "scenario", "contrast", "sim", "bench compare", "bench export", "completion", "manual", "help", "lab"};
-constexpr std::string_view kWaitingForGroup[] = {
-    "start",         "stop",          "replica",     "status",        "doctor",       "health",      "gateway",
-    "group show",    "group change",  "group lead",  "group approve", "group cancel", "client list", "client add",
-    "client rotate", "client revoke", "book",        "send",          "changes",      "replay",      "load",
-    "bench",         "fault set",     "fault clear", "fault reset",   "links",        "store export"};
-
-// Every command accepts --dir and --timeout, and none may ignore them. So a command without a cluster refuses --dir,
-// and a command that waits for no group gets --timeout as a limit on its whole run.
-void apply_global_options(const GlobalOptions& options, const std::string& command) {
-  const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
-  const bool has_no_cluster = std::ranges::any_of(kWithoutCluster, names_it);
-  if (names_it("scenario run"))
-    options.refuse_dir("'scenario run' makes a group of its own, and 'bench --scenario FILE' attacks a running one");
-  if (has_no_cluster) options.refuse_dir(fmt::format("'{}' does not work on an existing cluster", command));
-  if (options.dirs.size() > 1 && command != "bench")
-    throw user_error("'{}' works on one cluster; give --dir once", command);
-  if (names_it("scenario search")) return;  // it ends by itself after --timeout, with the best that it has found
-  if (has_no_cluster || std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
-}
-
-UserError needs_lab(std::string_view what) {
-  return user_error("{} needs the lab, which this program lacks; use a release, or build with -DBREAKWATER_LAB=ON",
-                    what);
-}
-
-// For a program without the lab: throws UserError if a command line names a command or an option of the lab.
-void refuse_lab_words(const std::vector<std::string_view>& words) {
-  constexpr std::string_view kCommands[] = {"bench", "contrast", "fault",    "lab", "links",
-                                            "load",  "replay",   "scenario", "sim"};
-  constexpr std::string_view kOptions[] = {"--fault-injection", "--byzantine", "--play"};
-  bool has_command = false;
-  for (std::size_t i = 0; i < words.size() && words[i] != "--"; ++i) {
-    const std::string_view name = words[i].substr(0, words[i].find('='));
-    if (std::ranges::count(kOptions, name) > 0) throw needs_lab(name);
-
-    if (words[i] == "--dir" || words[i] == "--timeout") {
-      ++i;  // the option's value is not a command
-    } else if (!has_command && !name.starts_with('-') && name != "help") {
-      if (std::ranges::count(kCommands, name) > 0) throw needs_lab(fmt::format("'{}'", name));
-      has_command = true;
-    }
+// Every command accepts --dir and --timeout, and none may ignore them.
+void apply_global_options(const GlobalOptions& options, const std::string& command, const Needs& needs) {
+  if (needs.clusters == Needs::Clusters::none) {
+    options.refuse_dir(*needs.why_no_dir != 0 ? needs.why_no_dir
+                                              : fmt::format("'{}' does not work on an existing cluster", command));
   }
+  if (options.dirs.size() > 1 && needs.clusters != Needs::Clusters::several)
+    throw user_error("'{}' works on one cluster; give --dir once", command);
+  if (!needs.uses_timeout) options.limit_duration();
 }
 
 void add_commands(Subcommand app, GlobalOptions& options) {
@@ -144,10 +108,8 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   if (options.program.books()) {
     add_book_command(app, options);
     add_changes_command(app, options);
-    if constexpr (kHasLab) {
-      add_replay_command(app, options);
-      add_load_command(app, options);
-    }
+    app.add_of_lab("replay", [&](auto command) { describe_replay_command(command, options); });
+    app.add_of_lab("load", [&](auto command) { describe_load_command(command, options); });
   } else {
     add_send_command(app, options);
   }
@@ -165,18 +127,16 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_receipt_command(app, options);
   app.list_under("Check what it decided");
 
-  if constexpr (kHasLab) {
-    add_fault_command(app, options);
-    add_links_command(app, options);
-    add_sim_command(app, options);
-    if (options.program.books()) {
-      add_lab_command(app, options);
-      add_scenario_command(app, options);
-      add_contrast_command(app, options);
-      add_bench_command(app, options);
-    }
-    app.list_under("Attack and measure");
+  app.add_of_lab("fault", [&](auto command) { describe_fault_command(command, options); });
+  app.add_of_lab("links", [&](auto command) { describe_links_command(command, options); });
+  app.add_of_lab("sim", [&](auto command) { describe_sim_command(command, options); });
+  if (options.program.books()) {
+    app.add_of_lab("lab", [&](auto command) { describe_lab_command(command, options); });
+    app.add_of_lab("scenario", [&](auto command) { describe_scenario_command(command, options); });
+    app.add_of_lab("contrast", [&](auto command) { describe_contrast_command(command, options); });
+    app.add_of_lab("bench", [&](auto command) { describe_bench_command(command, options); });
   }
+  app.list_under("Attack and measure");
 
   add_help_commands(app);
   app.list_under("Get help");
@@ -270,11 +230,10 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   if (!program.books()) options.program_name = argv[0];
   int exit_code = kDone;
   try {
-    if (!kHasLab) refuse_lab_words({argv + 1, argv + argc});
     if (const auto failure = start_crypto()) throw *failure;
     CommandResult result = run_command_line(
         argc, argv, [&](Subcommand app) { add_commands(app, options); },
-        [&](const std::string& command) { apply_global_options(options, command); });
+        [&](const std::string& command, const Needs& needs) { apply_global_options(options, command, needs); });
     exit_code = options.printer().finish(std::move(result));
   } catch (const UserError& error) {
     return fail_with(error.what());

@@ -6,7 +6,7 @@
 
 #include "core/random.hpp"
 #include "lab/adversary/rule.hpp"
-#include "lab/sim/cluster/options.hpp"
+#include "lab/cluster_options.hpp"
 #include "replica/proof_format.hpp"
 #include "replica/tracing.hpp"
 
@@ -82,17 +82,17 @@ struct LabDescriptor {
   std::unique_ptr<sim::Oracles> (*make_oracles)(const sim::Cluster&, const ChainEntry&) = nullptr;
   std::uint64_t min_window_intervals = 2;  // the shortest log window, in checkpoint intervals
 
-  // --- which faults the simulator's random plans may use
+  // --- which faults the simulator's seeds may draw
 
   std::vector<std::uint32_t> group_sizes = {3, 4, 5, 7};  // sizes below the engine's minimum are raised to it
   bool survives_lost_stores = false;                      // any f replicas may lose their stores, and stay down
-  bool changes_members = false;                           // mixed plans may reconfigure the group
+  bool changes_members = false;                           // mixed seeds may reconfigure the group
   // Draws at random those of the simulator's options that matter only to this engine.
   void (*draw_options)(sim::ClusterOptions&, Random&) = [](sim::ClusterOptions&, Random&) {};
-  // For FaultKind::roll_back. Returns the slot that all other replicas must have executed before a follower's disk may
+  // For the fault `roll-back`. Returns the slot that all other replicas must have executed before a follower's disk may
   // safely be reset from `now` to `old`. Returns nothing if that reset is never safe.
   std::optional<SequenceNumber> (*rollback_barrier)(const Disk& old, const Disk& now) = nullptr;
-  // For FaultKind::impersonate, which needs both. The first forges unsigned messages that fit the state of a correct
+  // For the fault `impersonate`, which needs both. The first forges unsigned messages that fit the state of a correct
   // replica; `variant` is 0 or 1. The second gives a genuine message another meaning, or returns null.
   std::vector<MessagePtr> (*forge_messages)(std::uint64_t variant, const EngineFactory&, const EngineStatus&,
                                             const std::function<BatchPtr(std::uint64_t number)>& new_batch) = nullptr;

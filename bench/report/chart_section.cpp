@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "bench/report/table.hpp"
-#include "lab/pages/charts/figure.hpp"
-#include "lab/pages/charts/plot.hpp"
-#include "lab/pages/charts/timeline.hpp"
+#include "charts/figure.hpp"
+#include "charts/plot.hpp"
+#include "charts/timeline.hpp"
 #include "sdk/engines.hpp"
 
 namespace breakwater::bench {

@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "lab/pages/charts/json_fields.hpp"
-#include "lab/pages/charts/svg.hpp"
+#include "charts/json_fields.hpp"
+#include "charts/svg.hpp"
 
 namespace breakwater::bench {
 

@@ -8,8 +8,8 @@
 #include <set>
 
 #include "bench/report/table.hpp"
+#include "charts/figure.hpp"
 #include "core/text/plural.hpp"
-#include "lab/pages/charts/figure.hpp"
 
 namespace breakwater::bench {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "lab/pages/charts/json_fields.hpp"
+#include "charts/json_fields.hpp"
 
 namespace breakwater::bench {
 

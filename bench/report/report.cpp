@@ -6,8 +6,7 @@
 
 #include "bench/report/chart_section.hpp"
 #include "bench/report/table.hpp"
-#include "lab/pages/charts/figure.hpp"
-#include "lab/pages/web_files.hpp"
+#include "charts/figure.hpp"
 
 namespace breakwater::bench {
 
@@ -123,7 +122,8 @@ std::string report_page(const Json& result) {
     body += section(drawn->heading, drawn->text, "<div class=\"card\">" + drawn->chart.element() + "</div>");
   body += table_section(result) + provenance_section(result);
 
-  gateway::WebFiles files = lab_web_files();
+  gateway::WebFiles files = report_files();
+  files.merge(charts::chart_files());
   files["body"] = body;
   return gateway::render_page("bench.html", "", "", std::move(files));
 }

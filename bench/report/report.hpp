@@ -3,7 +3,8 @@
 
 #include <optional>
 
-#include "lab/pages/charts/json_fields.hpp"
+#include "charts/json_fields.hpp"
+#include "gateway/dashboard/page.hpp"
 
 namespace breakwater::bench {
 
@@ -16,5 +17,8 @@ std::optional<std::string> report_chart(const charts::Json& result);
 // Returns CSV with a header, quoted as in RFC 4180, a row for each case, and one for each interval of a timeline.
 // Every kind of run has the same columns. A cell is empty if its figure was not measured.
 std::string result_csv(const charts::Json& result);
+
+// The files of bench/report/web/. scripts/cmake/embed.cmake writes the definition.
+gateway::WebFiles report_files();
 
 }  // namespace breakwater::bench

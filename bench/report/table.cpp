@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "charts/figure.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
-#include "lab/pages/charts/figure.hpp"
 #include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater::bench {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "lab/pages/charts/json_fields.hpp"
+#include "charts/json_fields.hpp"
 
 namespace breakwater::bench {
 

@@ -334,7 +334,7 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--as", a->as,
                      "the reader or operator whose key to use (default: one whose key is on this machine)");
 
-  command.runs([&options, a] {
+  command.needs(kRunningGroup).runs([&options, a] {
     const auto position = feed::EventId::parse(a->after);
     if (!position) throw user_error("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after);
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");

@@ -33,7 +33,7 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   client.needs_subcommand();
   const auto change = [&](const std::string& name, const std::string& help,
                           Clients::value_type (*work)(OperatorSession&, const ClientArguments&)) {
-    Subcommand command = client.add_subcommand(name, help);
+    Subcommand command = client.add_subcommand(name, help).needs(kRunningGroup);
     command.add_option("NAME", a->name, "the client's name").required();
     command.add_option("--as", a->as, "the operator who signs this (default: one whose key is on this machine)");
     command.runs([&options, a, work, rotates = name == "rotate"] {

@@ -42,17 +42,17 @@ void add_receipt_command(Subcommand app, const GlobalOptions& options);
 void add_store_command(Subcommand app, const GlobalOptions& options);
 void add_store_file_commands(Subcommand store, const GlobalOptions& options);
 
-// cli/lab/ defines these. Call them only under `if constexpr (kHasLab)`.
-void add_replay_command(Subcommand app, const GlobalOptions& options);
-void add_load_command(Subcommand app, const GlobalOptions& options);
+// cli/lab/ defines these, for Subcommand::add_of_lab().
+void describe_replay_command(Subcommand command, const GlobalOptions& options);
+void describe_load_command(Subcommand command, const GlobalOptions& options);
 std::uint32_t parse_loss(const std::string& text);  // parses --loss into parts per million; throws UserError
-void add_fault_command(Subcommand app, const GlobalOptions& options);
-void add_links_command(Subcommand app, const GlobalOptions& options);
-void add_contrast_command(Subcommand app, const GlobalOptions& options);
-void add_bench_command(Subcommand app, const GlobalOptions& options);
+void describe_fault_command(Subcommand command, const GlobalOptions& options);
+void describe_links_command(Subcommand command, const GlobalOptions& options);
+void describe_contrast_command(Subcommand command, const GlobalOptions& options);
+void describe_bench_command(Subcommand command, const GlobalOptions& options);
 void add_bench_result_commands(Subcommand parent);
-void add_lab_command(Subcommand app, const GlobalOptions& options);
-void add_scenario_command(Subcommand app, const GlobalOptions& options);
-void add_sim_command(Subcommand app, const GlobalOptions& options);
+void describe_lab_command(Subcommand command, const GlobalOptions& options);
+void describe_scenario_command(Subcommand command, const GlobalOptions& options);
+void describe_sim_command(Subcommand command, const GlobalOptions& options);
 
 }  // namespace breakwater::cli

@@ -126,7 +126,7 @@ void add_doctor_command(Subcommand app, const GlobalOptions& options) {
   command.add_option(
       "--report", *report,
       "also write the status, the settings and the last lines of the logs to this new file; it holds no secret");
-  command.runs([&options, report] { return doctor(options, *report); });
+  command.needs(kRunningGroup).runs([&options, report] { return doctor(options, *report); });
 }
 
 }  // namespace breakwater::cli

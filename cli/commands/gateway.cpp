@@ -219,14 +219,10 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   tls_cert.needs(tls_key);
 
   const Option play =
-      command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
+      command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'").needs_lab();
   const Option save = command.add_option("--save", a->page,
                                          "with --play: write the recording as one self-contained HTML page, and exit");
-  save.excludes(listen).excludes(name).excludes(tls_cert).excludes(no_auth);
-  if (!kHasLab) {  // only the lab makes recordings
-    play.hidden();
-    save.hidden();
-  }
+  save.excludes(listen).excludes(name).excludes(tls_cert).excludes(no_auth).needs_lab();
   command
       .add_option("--cluster-file", a->cluster_file,
                   "wait until this cluster.toml exists, and copy it and its later changes to the cluster directory")
@@ -246,7 +242,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   add_for_bookings("--token-file", a->token_file,
                    "callers need the token in this private file to read and write bookings; a missing file is created "
                    "(default: gateway-token in the cluster directory)");
-  command.runs([&options, a] { return run_gateway(options, *a); });
+  command.needs(kRunningGroup).runs([&options, a] { return run_gateway(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -177,7 +177,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   Subcommand group = app.add_subcommand("group", "show or change the group's members, engine and settings");
   group.needs_subcommand();
   const auto for_operator = [&](const std::string& name, const std::string& help) {
-    Subcommand command = group.add_subcommand(name, help);
+    Subcommand command = group.add_subcommand(name, help).needs(kRunningGroup);
     command.add_option("--as", a->as, "the operator who signs this (default: one whose key is on this machine)");
     return command;
   };

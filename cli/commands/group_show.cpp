@@ -150,7 +150,9 @@ CommandResult show_group(const GlobalOptions& options, bool only_clients, bool a
 void add_show_group_action(Subcommand command, const GlobalOptions& options, bool only_clients) {
   const auto allows_stale = std::make_shared<bool>(false);
   command.add_flag(kAllowStale, *allows_stale, "succeed even if no quorum answers");
-  command.runs([&options, only_clients, allows_stale] { return show_group(options, only_clients, *allows_stale); });
+  command.needs(kRunningGroup).runs([&options, only_clients, allows_stale] {
+    return show_group(options, only_clients, *allows_stale);
+  });
 }
 
 }  // namespace breakwater::cli

@@ -132,7 +132,7 @@ void add_health_command(Subcommand app, const GlobalOptions& options) {
       .one_of({"live", "ready"});
   command.add_flag("--needs-peer", a->needs_peer,
                    "also fail while a replica hears no other member; use it between the restarts of a rollout");
-  command.runs([&options, a] { return check_health(options, *a); });
+  command.needs(kRunningGroup).runs([&options, a] { return check_health(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -52,7 +52,8 @@ void add_help_commands(Subcommand app) {
   const auto path = std::make_shared<std::vector<std::string>>();
   Subcommand help = app.add_subcommand("help", "explain a command, as its --help does");
   help.add_option("command", *path, "the command to explain, such as: scenario run (default: list all commands)");
-  help.runs([app, path] {
+  help.needs(kNoCluster).runs([app, path] {
+    if (!path->empty()) app.refuse_if_absent(path->front());
     expect_command(app.tree(), *path);
     return document_result("help", help_text(app.tree(), *path));
   });
@@ -62,10 +63,10 @@ void add_help_commands(Subcommand app) {
   completion.add_option("shell", *word, "your shell; load the script with: source <(breakwater completion bash)")
       .one_of({"bash", "zsh", "fish"})
       .required();
-  completion.runs([word] { return document_result("script", completion_script(*word)); });
+  completion.needs(kNoCluster).runs([word] { return document_result("script", completion_script(*word)); });
   Subcommand manual = app.add_subcommand("manual", "write the manual pages");
   manual.add_option("directory", *word, "the directory for the pages").not_empty("must name a directory").required();
-  manual.runs([app, word] { return write_manual(app.tree(), *word); });
+  manual.needs(kNoCluster).runs([app, word] { return write_manual(app.tree(), *word); });
 }
 
 }  // namespace breakwater::cli

@@ -132,7 +132,7 @@ std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
   command.add_option("--desks", a.desks, "how many booking clients to create, named desk-1 to desk-N")
       .range(1, 10000)
       .show_default(std::to_string(kDefaultDesks));
-  if (kHasLab) command.add_flag("--fault-injection", a.fault_injection, "allow Byzantine replicas, for experiments");
+  command.add_flag("--fault-injection", a.fault_injection, "allow Byzantine replicas, for experiments").needs_lab();
   return {replicas, base_port, hosts};
 }
 

@@ -139,11 +139,9 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
       .needs(first);
 
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is on this machine)");
-  if (kHasLab) {
-    command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm));
-    command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
-  }
-  command.runs([&options, a] { return run_one(options, *a); });
+  command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm)).needs_lab();
+  command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden().needs_lab();
+  command.needs(kRunningGroup).runs([&options, a] { return run_one(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -45,7 +45,7 @@ void add_send_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<SendArguments>();
   command.add_option("text", a->text, "the command").required();
   add_send_options(command, *a);
-  command.runs([&options, a] { return send_text(options, *a); });
+  command.needs(kRunningGroup).runs([&options, a] { return send_text(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -184,14 +184,14 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
       .comma_separated();
   command.add_flag("--detach", a->detach,
                    "leave the replicas in the background, and return when they are up and a quorum answers");
-  if (kHasLab) {
-    command.add_repeatable(
-        "--byzantine", a->byzantine,
-        fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
-                    kByzantineForm));
-  }
+  command
+      .add_repeatable(
+          "--byzantine", a->byzantine,
+          fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
+                      kByzantineForm))
+      .needs_lab();
   add_init_options(command, a->init);
-  command.runs([&options, a] { return start(options, *a); });
+  command.needs(kRunningGroup).runs([&options, a] { return start(options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -79,7 +79,7 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
   command.add_flag("--watch", a->watch, "refresh every second");
   command.add_flag("--wait", a->wait,
                    "first wait until all members vote and have caught up (at most --timeout, by default 60 s)");
-  command.runs([&options, a]() -> int {
+  command.needs(kRunningGroup).runs([&options, a]() -> int {
     if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
     if (a->watch) return watch_group(options);
     if (a->wait) return wait_until_in_sync(options);

@@ -45,7 +45,7 @@ void add_stop_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("stop", "stop the cluster's replicas on this machine cleanly");
   const auto ids = std::make_shared<std::vector<std::uint32_t>>();
   command.add_option("--id", *ids, "stop only this replica; repeat it for several").comma_separated();
-  command.runs([&options, ids] { return stop(options, *ids); });
+  command.needs(kRunningGroup).runs([&options, ids] { return stop(options, *ids); });
 }
 
 }  // namespace breakwater::cli

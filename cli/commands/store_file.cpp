@@ -218,7 +218,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
     return command;
   };
   const Subcommand exporting =
-      add("export", "write a store's checkpoint and all its later slots to a file", run_export);
+      add("export", "write a store's checkpoint and all its later slots to a file", run_export).needs(kRunningGroup);
   exporting.add_option("--id", a->source.replica,
                        "the replica to export from (default: the most recent store that a gateway or 'changes' keeps "
                        "in the cluster directory)");

@@ -71,10 +71,11 @@ int bench_command(Subcommand command, const GlobalOptions& options, const BenchO
 
 }  // namespace
 
-void add_bench_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("bench",
-                                          "measure what Byzantine tolerance costs; with --dir (not $BREAKWATER_DIR), "
-                                          "measure one running group, or compare two");
+void describe_bench_command(Subcommand command, const GlobalOptions& options) {
+  command.needs({Needs::Clusters::several, true})
+      .has_help(
+          "measure what Byzantine tolerance costs; with --dir (not $BREAKWATER_DIR), "
+          "measure one running group, or compare two");
   const auto a = std::make_shared<BenchOptions>();
   add_bench_options(command, *a);
   add_bench_result_commands(command);

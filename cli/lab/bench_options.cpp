@@ -138,7 +138,7 @@ void check_combination(const std::set<std::string_view>& given) {
 }
 
 // Refuses an invalid strategy, or one whose `client=` sends no load.
-void check_strategy(const scenario::SetStrategy& step, const bench::BenchCase& c, const ClusterDir* running) {
+void check_strategy(const fault::SetStrategy& step, const bench::BenchCase& c, const ClusterDir* running) {
   if (step.text().empty()) return;
   const auto strategy = running != nullptr ? adversary::parse_strategy(step.name, running->config)
                                            : adversary::parse_strategy(step.name, c.kind.engine->name);
@@ -164,8 +164,7 @@ void check_case(const bench::BenchCase& c, const ParameterGrid& grid) {
   if (!bench::Workload{c.payload_bytes}.makes_bookings())
     throw user_error("a fault needs bookings; give --payload at most {}", bench::Workload::kMaxBookingPayload);
   for (const scenario::Step& step : c.scenario.steps) {
-    if (const auto* const strategy = std::get_if<scenario::SetStrategy>(&step.action))
-      check_strategy(*strategy, c, running);
+    if (const auto* const strategy = step.as<fault::SetStrategy>()) check_strategy(*strategy, c, running);
   }
 }
 

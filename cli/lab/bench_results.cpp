@@ -1,9 +1,9 @@
 // bench compare and bench export: read results that were saved from `bench --json`, and compare them or write reports.
 #include "bench/report/comparison.hpp"
 #include "bench/report/table.hpp"
+#include "charts/figure.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/lab/output/bench_output.hpp"
-#include "lab/pages/charts/figure.hpp"
 
 namespace breakwater::cli {
 
@@ -86,12 +86,12 @@ void add_bench_result_commands(Subcommand parent) {
   const Subcommand compare = parent.add_subcommand("compare", "compare two results of bench --json, case by case");
   compare.add_option("old-file", a->before, "the earlier result").required();
   compare.add_option("new-file", a->after, "the later result").required();
-  compare.runs([a] { return compare_saved(*a); });
+  compare.needs(kNoCluster).runs([a] { return compare_saved(*a); });
   const Subcommand write =
       parent.add_subcommand("export", "write the report or the CSV of a saved result, without measuring");
   write.add_option("file", a->exported, "a file with the output of bench --json").required();
   add_result_file_options(write, a->files);
-  write.runs([a] { return export_saved(*a); });
+  write.needs(kNoCluster).runs([a] { return export_saved(*a); });
 }
 
 }  // namespace breakwater::cli

@@ -5,12 +5,12 @@
 
 #include "admin/interrupts.hpp"
 #include "admin/progress.hpp"
+#include "charts/figure.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/replica_arguments.hpp"
 #include "lab/adversary/strategies.hpp"
 #include "lab/live/contrast.hpp"
 #include "lab/live/experiment.hpp"
-#include "lab/pages/charts/figure.hpp"
 #include "node/events/event.hpp"
 
 namespace breakwater::cli {
@@ -165,9 +165,8 @@ CommandResult contrast(const ContrastArguments& a) {
 
 }  // namespace
 
-void add_contrast_command(Subcommand app, const GlobalOptions&) {
-  Subcommand command =
-      app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
+void describe_contrast_command(Subcommand command, const GlobalOptions&) {
+  command.needs(kNoCluster).has_help("compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
   command.add_option("--keep", a->keep, "keep the cluster directories in this new directory, for an audit");
   const Option only = command.add_option(

@@ -8,7 +8,6 @@
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
-#include "lab/adversary/strategies.hpp"
 #include "lab/live/fault_commands.hpp"
 #include "node/events/event.hpp"
 
@@ -90,7 +89,11 @@ CommandResult change_strategy(const GlobalOptions& options, const ByzantineWords
     ids = {*named};
   }
 
-  const std::set<ReplicaId> unconfirmed = set_strategies(cluster, ids, a.strategy, options.timeout_or(10));
+  if (!a.strategy.empty()) or_throw(adversary::parse_strategy(a.strategy, cluster.config));  // "none" is no strategy
+  std::vector<fault::SetStrategy> strategies;
+  strategies.reserve(ids.size());
+  for (const ReplicaId id : ids) strategies.push_back({id, a.strategy});
+  const std::set<ReplicaId> unconfirmed = set_strategies(cluster, strategies, options.timeout_or(10));
   if (!a.strategy.empty()) warn_beyond_fault_bound(cluster, *ids.begin());
   std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
 
@@ -120,10 +123,10 @@ ByzantineWords read_byzantine(const std::string& text) {
 
 }  // namespace
 
-void add_fault_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("fault", "make a running replica lie, or stop lying (fault injection)");
+void describe_fault_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kRunningGroup).has_help("make a running replica lie, or stop lying (fault injection)");
   command.needs_subcommand();
-  command.add_subcommand("list", "explain the strategies with which a replica can lie").runs([&options] {
+  command.add_subcommand("list", "explain the strategies with which a replica can lie").needs({}).runs([&options] {
     return list_strategies(options);
   });
   const auto word = std::make_shared<std::string>();

@@ -39,8 +39,8 @@ int serve_lab(const GlobalOptions& options, const LabArguments& a) {
 
 }  // namespace
 
-void add_lab_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("lab", "attack the engines in your browser, with a course of lessons");
+void describe_lab_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kNoCluster).has_help("attack the engines in your browser, with a course of lessons");
   const auto a = std::make_shared<LabArguments>();
   command.add_option("file", a->file, "a scenario file, or a name from 'scenario list' (default: your next lesson)");
   command.add_option("--listen", a->listen, "HOST:PORT; port 0 chooses a free port").show_default();

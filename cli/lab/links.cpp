@@ -4,16 +4,13 @@
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
+#include "lab/fault/table_reader.hpp"
 #include "lab/live/fault_commands.hpp"
-#include "lab/scenario/file.hpp"
-#include "lab/scenario/link_table.hpp"
 #include "node/events/event.hpp"
 
 namespace breakwater::cli {
 
 namespace {
-
-using scenario::kAllClients;
 
 struct LinksArguments {
   std::optional<std::uint32_t> delay_ms;
@@ -63,10 +60,9 @@ struct LinksChange {
 
 LinksChange set_equal_links(const ClusterDir& cluster, const std::string& between, const LinkFault& fault,
                             std::chrono::milliseconds timeout) {
-  scenario::SetLinks step{{}, {}, fault};
-  if (!between.empty()) std::tie(step.one, step.other) = parse_between(between, cluster, timeout);
-  return {
-      set_links(cluster, step, timeout), Lines("{}", scenario::describe(step, {})), {{"between", or_null(between)}}};
+  fault::SetLinks links{{{}, {}, fault}};
+  if (!between.empty()) std::tie(links.setting.one, links.setting.other) = parse_between(between, cluster, timeout);
+  return {set_links(cluster, links, timeout), Lines("{}", links.describe({})), {{"between", or_null(between)}}};
 }
 
 LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& regions, const LinkFault& common,
@@ -75,12 +71,13 @@ LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& reg
   const scenario::Regions placed = regions.read(ids.size(), fmt::format("the group has {} replicas", ids.size()));
   const std::vector<std::string> place = placed.place();
   const std::string& clients = placed.names[placed.of_clients];
-  const scenario::SetLinks everywhere{{}, {}, common};
-  scenario::LinkTable links(ids, {.regions = placed});
-  links.apply(everywhere);
+  const fault::SetLinks everywhere{{{}, {}, common}};
+  LinkState links(ids);
+  links.set_usual({}, placed.delays());
+  everywhere.apply(links);
 
   std::map<ReplicaId, SetLinkFaults> requests;
-  for (const ReplicaId id : ids) requests[id] = links.faults_of({id});
+  for (const ReplicaId id : ids) requests[id] = links.settings_of({id});
   LinksChange change{send_link_faults(cluster, requests, timeout),
                      Lines("the links have the delays of {}, with the clients in {}:", regions.file, clients),
                      {{"delay_ms", nullptr}, {"client_region", clients}}};
@@ -99,7 +96,7 @@ LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& reg
                                        {"delay_ms", std::move(to_replicas)},
                                        {"client_delay_ms", own.clients->delay_ms}});
   }
-  if (common != LinkFault{}) change.text.add("on top of that, {}", scenario::describe(everywhere, {}));
+  if (common != LinkFault{}) change.text.add("on top of that, {}", everywhere.describe({}));
   return change;
 }
 
@@ -129,14 +126,14 @@ CommandResult links(const GlobalOptions& options, const LinksArguments& a) {
 }  // namespace
 
 std::uint32_t parse_loss(const std::string& text) {
-  const std::optional<std::uint32_t> ppm = scenario::parse_loss(text);
+  const std::optional<std::uint32_t> ppm = fault::parse_share(text);
   if (!ppm) throw user_error("--loss {}: give a share such as 0.01 or 1%; 1 or 100% cuts the links", text);
   return *ppm;
 }
 
-void add_links_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand(
-      "links", "slow down or cut the links of running replicas; without options, heal them (fault injection)");
+void describe_links_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kRunningGroup)
+      .has_help("slow down or cut the links of running replicas; without options, heal them (fault injection)");
   const auto a = std::make_shared<LinksArguments>();
   command.add_option("--delay-ms", a->delay_ms, "the delay in each direction").range(0, LinkFault::kMaxDelayMs);
   command.add_option("--jitter-ms", a->jitter_ms, "add a random delay of up to this much")

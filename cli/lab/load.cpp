@@ -170,17 +170,16 @@ CommandResult replay(const GlobalOptions& options, const ReplayArguments& argume
 
 }  // namespace
 
-void add_load_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command =
-      app.add_subcommand("load", "send bookings to the group until Ctrl-C, on voyages that this command opens");
+void describe_load_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kRunningGroup).has_help("send bookings to the group until Ctrl-C, on voyages that this command opens");
   const auto a = std::make_shared<LoadArguments>();
   command.add_option("--rate", a->rate, "how many bookings to send each second").range(0.01, 1e6).show_default();
   command.add_option("--seconds", a->seconds, "stop after this time").range(0.001, 1e8);
   command.runs([&options, a] { return load_command(options, *a); });
 }
 
-void add_replay_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("replay", "send the bookings of a CSV file (a trace) to the group");
+void describe_replay_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kRunningGroup).has_help("send the bookings of a CSV file (a trace) to the group");
   const auto a = std::make_shared<ReplayArguments>();
   command
       .add_option(

@@ -14,7 +14,7 @@
 #include "lab/scenario/search.hpp"
 #include "lab/scenario/shipped.hpp"
 #include "lab/scenario/simulate.hpp"
-#include "lab/sim/workers.hpp"
+#include "lab/scenario/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_modes.hpp"
@@ -86,8 +86,8 @@ scenario::Scenario parse_scenario(const std::string& text, const ScenarioArgumen
 Lines scenario_heading(const scenario::Scenario& played, const ScenarioArguments& a) {
   const sim::ClusterOptions& o = played.options;
   const bool names_liar_by_role = std::ranges::any_of(played.steps, [](const scenario::Step& step) {
-    const auto* const strategy = std::get_if<scenario::SetStrategy>(&step.action);
-    return strategy != nullptr && scenario::is_role(strategy->replica);
+    const auto* const strategy = step.as<fault::SetStrategy>();
+    return strategy != nullptr && fault::is_role(strategy->replica);
   });
   Lines text("{}", played.title.empty() ? a.file : played.title);
   if (!played.source.empty()) text.add("  source: {}", played.source);
@@ -167,14 +167,14 @@ CommandResult run_with_seeds(const ScenarioArguments& a, scenario::Scenario play
   };
 
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
-  auto totals = sim::run_seeds(first, last, play_seed, std::max(1u, std::thread::hardware_concurrency()), false,
-                               [&](const sim::Totals& now) { progress->show(now.seeds); });
+  auto totals = scenario::run_seeds(first, last, play_seed, std::max(1u, std::thread::hardware_concurrency()), false,
+                                    [&](const scenario::Totals& now) { progress->show(now.seeds); });
   progress.reset();
   if (!totals) throw UserError(totals.error());
 
   Json failures = Json::array();
   Lines text;
-  for (const sim::FailedSeed& failed : totals->failures) {
+  for (const scenario::FailedSeed& failed : totals->failures) {
     failures.push_back({{"seed", failed.seed}, {"difference", failed.detail}});
     if (failures.size() <= kListedSeeds) text.add("seed {}: {}", failed.seed, failed.detail);
   }
@@ -345,8 +345,8 @@ CommandResult shrink_scenario(const ScenarioArguments& a) {
 
 }  // namespace
 
-void add_scenario_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("scenario", "play an attack, search for one, or shrink one");
+void describe_scenario_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kNoCluster).has_help("play an attack, search for one, or shrink one");
   command.needs_subcommand();
   const auto a = std::make_shared<ScenarioArguments>();
   command.add_subcommand("list", "list the lessons and attacks that come with the program").runs(list_shipped);
@@ -358,6 +358,11 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
       "search", "search for an attack that exploits a mutant, for at most --timeout (default: 60 s)");
   Subcommand shrink = command.add_subcommand(
       "shrink", "remove from a failing scenario every rule and step that the failure does not need");
+
+  run.needs(
+      {.clusters = Needs::Clusters::none,
+       .why_no_dir = "'scenario run' makes a group of its own, and 'bench --scenario FILE' attacks a running one"});
+  search.needs({Needs::Clusters::none, true});  // it ends by itself after --timeout, with the best that it has found
 
   run.add_option("file", a->file, "a scenario file (docs/scenarios.md), or a name from 'scenario list'").required();
   shrink.add_option("file", a->file, "a scenario file (docs/scenarios.md)").required();

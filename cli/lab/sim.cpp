@@ -12,9 +12,10 @@
 #include "cli/lab/output/scenario_output.hpp"
 #include "cli/lab/simulator_options.hpp"
 #include "cli/replica_arguments.hpp"
+#include "lab/scenario/draw/draw.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
-#include "lab/sim/workers.hpp"
+#include "lab/scenario/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "lab/trace/step_recorder.hpp"
 #include "node/events/event.hpp"
@@ -27,7 +28,7 @@ namespace breakwater::cli {
 namespace {
 
 std::string profile_names() {
-  const auto& names = sim::kProfileNames;
+  const auto& names = scenario::kProfileNames;
   return fmt::format("{} or {}", fmt::join(names.begin(), names.end() - 1, ", "), names.back());
 }
 
@@ -44,13 +45,13 @@ struct SimArguments {
 
 // Returns --replicas if given, otherwise the smallest group size that survives one fault.
 std::string replicas_of(const SimArguments& a) {
-  return a.replicas.empty() ? std::to_string(sim::group_sizes(a.engine).front()) : a.replicas;
+  return a.replicas.empty() ? std::to_string(scenario::group_sizes(a.engine).front()) : a.replicas;
 }
 
 std::string help_of_replicas() {
   std::string help;
   for (const EngineDescriptor* engine : engines()) {
-    const std::vector<std::uint32_t> sizes = sim::group_sizes(engine->name);
+    const std::vector<std::uint32_t> sizes = scenario::group_sizes(engine->name);
     if (!help.empty()) help += fmt::format("; under {} ", engine->name);
     help += fmt::format("{} (default), {} or mixed", sizes[0], fmt::join(sizes.begin() + 1, sizes.end(), ", "));
   }
@@ -58,9 +59,10 @@ std::string help_of_replicas() {
 }
 
 // Applies one value of --byzantine. The caller guarantees that `options` has its engine and its group size.
-void add_byzantine(sim::PlanOptions& options, const std::string& item) {
+void add_byzantine(scenario::DrawOptions& options, const std::string& item) {
   const ByzantineReplica byzantine = parse_byzantine(item);
-  const std::uint32_t replicas = options.replicas == 0 ? sim::group_sizes(options.engine).front() : options.replicas;
+  const std::uint32_t replicas =
+      options.replicas == 0 ? scenario::group_sizes(options.engine).front() : options.replicas;
   if (byzantine.id.value >= replicas)
     throw user_error("--byzantine: '{}' is not ID=STRATEGY with an id from 0 to {}", item, replicas - 1);
   const auto strategy = adversary::parse_strategy(byzantine.strategy, options.engine);
@@ -69,18 +71,18 @@ void add_byzantine(sim::PlanOptions& options, const std::string& item) {
     throw user_error("--byzantine names replica {} twice; give it one strategy", byzantine.id.value);
 }
 
-sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
+scenario::DrawOptions draw_options(const SimArguments& a, const Program& program) {
   if (!find_engine(a.engine)) throw user_error("--engine {}: choose {}", a.engine, engine_names(""));
-  const auto profile = std::ranges::find(sim::kProfileNames, a.profile);
-  if (profile == sim::kProfileNames.end()) throw user_error("--profile {}: choose {}", a.profile, profile_names());
-  sim::PlanOptions options;
-  options.profile = static_cast<sim::Profile>(profile - sim::kProfileNames.begin());
+  const auto profile = std::ranges::find(scenario::kProfileNames, a.profile);
+  if (profile == scenario::kProfileNames.end()) throw user_error("--profile {}: choose {}", a.profile, profile_names());
+  scenario::DrawOptions options;
+  options.profile = static_cast<scenario::Profile>(profile - scenario::kProfileNames.begin());
   options.commands = a.commands;
   if (!program.books()) options.own_service = {program.make_service, program.sample_command};
   options.engine = a.engine;
 
   options.replicas = 0;
-  const std::vector<std::uint32_t> sizes = sim::group_sizes(a.engine);
+  const std::vector<std::uint32_t> sizes = scenario::group_sizes(a.engine);
   for (const std::uint32_t n : sizes) {
     if (replicas_of(a) == std::to_string(n)) options.replicas = n;
   }
@@ -88,11 +90,13 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
     throw user_error("--replicas {}: choose {} or mixed", a.replicas, fmt::join(sizes, ", "));
 
   const bool has_schedules = lab_of(a.engine).messages.proposed_batch != nullptr;
-  if (options.profile == sim::Profile::reconfig && (!has_schedules || !a.byzantine.empty() || options.replicas != 4))
+  if (options.profile == scenario::Profile::reconfig &&
+      (!has_schedules || !a.byzantine.empty() || options.replicas != 4))
     throw UserError(
         "--profile reconfig chooses its own group and Byzantine replica; leave out --engine, --replicas and "
         "--byzantine");
-  const bool needs_lies = options.profile == sim::Profile::colluders || options.profile == sim::Profile::intermittent;
+  const bool needs_lies =
+      options.profile == scenario::Profile::colluders || options.profile == scenario::Profile::intermittent;
   if (needs_lies && lab_of(a.engine).strategies.empty())
     throw user_error("--profile {} needs strategies, and {} has none; choose another", a.profile, a.engine);
   for (const std::string& item : a.byzantine) add_byzantine(options, item);
@@ -126,10 +130,10 @@ std::optional<std::string> expected_violation(const sim::FaultCounts& faults) {
 }
 
 // `replicas` is 0 if each seed picked its own size.
-Json totals_json(const SimArguments& a, const sim::Totals& totals, std::uint32_t replicas,
+Json totals_json(const SimArguments& a, const scenario::Totals& totals, std::uint32_t replicas,
                  const std::optional<std::string>& expected, double seconds) {
   nlohmann::json violations = nlohmann::json::array();
-  for (const sim::FailedSeed& f : totals.failures) {
+  for (const scenario::FailedSeed& f : totals.failures) {
     violations.push_back({{"seed", f.seed},
                           {"property", f.property},
                           {"detail", f.detail},
@@ -150,7 +154,7 @@ Json totals_json(const SimArguments& a, const sim::Totals& totals, std::uint32_t
           {"trace_hash", fmt::format("{:016x}", totals.trace_hash)}};
 }
 
-void add_violation(Lines& text, const SimArguments& a, const sim::FailedSeed& failure) {
+void add_violation(Lines& text, const SimArguments& a, const scenario::FailedSeed& failure) {
   const std::string rerun = rerun_command(a, failure.seed);
   text.add("VIOLATED {} with seed {}: {}\n  rerun: {}", failure.property, failure.seed, failure.detail, rerun);
   if (a.can_save && a.save.empty()) text.add("  save it as a scenario: {} --save seed-{}.toml", rerun, failure.seed);
@@ -174,17 +178,21 @@ void make_steps_directory(const std::string& dir) {
   if (failure) throw user_error("--steps {}: {}; name another directory", dir, failure.message());
 }
 
-sim::RunResult simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
+bool is_beyond_fault_bound(const scenario::Scenario& drawn) {
+  return scenario::judging_of(drawn) == scenario::Judging::beyond_fault_bound;
+}
+
+sim::RunResult simulate_seed(const SimArguments& a, std::uint64_t seed, const scenario::Scenario& drawn) {
   const std::string steps = fmt::format("{}/seed-{}.jsonl", a.steps, seed);
-  sim::RunResult result = sim::run(plan, [&](sim::Cluster& world) {
+  sim::RunResult result = scenario::run_under_oracles(drawn, [&](sim::Cluster& world) {
     if (!a.steps.empty()) events::record_steps(world, steps);
   });
   if (!a.steps.empty()) sync_tree(steps);
   return result;
 }
 
-// Runs the plan again, and writes one event on each line, in the form that `gateway --play` shows.
-void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
+// Runs the scenario again, and writes one event on each line, in the form that `gateway --play` shows.
+void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const scenario::Scenario& drawn) {
   constexpr std::uint64_t kStartMs = sim::kEpochUs / 1000;
   constexpr std::size_t kMaxTextBytes = 4000;
   const std::string failure = fmt::format("--trace: {} cannot be written", file.string());
@@ -198,10 +206,10 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
     add({"note", kStartMs, std::nullopt, {{"text", text.substr(0, kMaxTextBytes)}}});
   };
   note(fmt::format("simulation, seed {}", seed));
-  for (const std::string& line : scenario::summary(scenario::scenario_of(plan))) note("plan: " + line);
+  for (const std::string& line : scenario::summary(drawn)) note("plan: " + line);
 
   scenario::SimTracer tracer(add);
-  const sim::RunResult outcome = sim::run(plan, [&](sim::Cluster& world) {
+  const sim::RunResult outcome = scenario::run_under_oracles(drawn, [&](sim::Cluster& world) {
     tracer.watch(world);
     world.hooks().trace = [&](const std::string& line) {
       if (!line.starts_with("  ")) tracer.note(line);
@@ -209,11 +217,11 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
   });
 
   std::string detail =
-      plan.is_beyond_budget ? "a violation was expected: more replicas lie here than the group survives." : "";
+      is_beyond_fault_bound(drawn) ? "a violation was expected: more replicas lie here than the group survives." : "";
   if (outcome.violation) detail = fmt::format("{}: {}", outcome.violation->property, outcome.violation->detail);
   // If more replicas lie than the group tolerates, a slot that is decided twice fails no check of the simulator.
   const bool is_violated = outcome.violation || outcome.faults.contains("slot-decided-twice");
-  const char* const unviolated = plan.is_beyond_budget ? "indeterminate" : "safe";
+  const char* const unviolated = is_beyond_fault_bound(drawn) ? "indeterminate" : "safe";
   add({"audited",
        kStartMs + outcome.simulated_ms,
        std::nullopt,
@@ -231,23 +239,24 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
 CommandResult run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t seed) {
   constexpr std::size_t kShrinkRuns = 400;
   const auto started = std::chrono::steady_clock::now();
-  const sim::Plan plan = sim::make_plan(seed, plan_options(a, options.program));
-  scenario::Scenario whole = scenario::scenario_of(plan);
+  scenario::Scenario whole = scenario::draw_scenario(seed, draw_options(a, options.program));
+  const bool is_beyond_bound = is_beyond_fault_bound(whole);
   whole.source = rerun_command(a, seed);
   whole.mutant = a.mutant;
-  // The saved scenario must fail on the same checks as the seed's own run.
-  if (!a.mutant.empty() && !plan.is_beyond_budget) whole.options.always_checks_properties = true;
+  // The mutant must not change how the seed is judged, here or in the saved scenario.
+  if (!a.mutant.empty() && !is_beyond_bound) whole.options.always_checks_properties = true;
   if (!a.save.empty()) write_scenario(a.save, whole);  // before the run, which may abort
 
-  const sim::RunResult outcome = simulate_seed(a, seed, plan);
+  const sim::RunResult outcome = simulate_seed(a, seed, whole);
   const auto shrunk = outcome.violation && a.save.empty() ? shrink_with_progress(whole, kShrinkRuns) : std::nullopt;
   const std::vector<std::string> schedule = scenario::summary(shrunk ? shrunk->scenario : whole);
-  if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
-  const auto expected = plan.is_beyond_budget ? expected_violation(outcome.faults) : std::nullopt;
-  sim::Totals totals{1, outcome.commands, outcome.slots, outcome.simulated_ms, {}, outcome.faults, outcome.trace_hash};
+  if (!a.trace.empty()) write_sim_trace(a.trace, seed, whole);
+  const auto expected = is_beyond_bound ? expected_violation(outcome.faults) : std::nullopt;
+  scenario::Totals totals{1,  outcome.commands, outcome.slots,     outcome.simulated_ms,
+                          {}, outcome.faults,   outcome.trace_hash};
   if (outcome.violation) totals.failures.push_back({seed, outcome.violation->property, outcome.violation->detail});
 
-  Json json = totals_json(a, totals, plan.options.replicas, expected, seconds_since(started));
+  Json json = totals_json(a, totals, whole.options.replicas, expected, seconds_since(started));
   Lines text;
   for (const std::string& line : schedule) text.add("  {}", line);
   add_faults(text, outcome.faults);
@@ -257,7 +266,7 @@ CommandResult run_one(const GlobalOptions& options, const SimArguments& a, std::
     if (shrunk) text.add("  the schedule above is the smallest found that still fails: {}", shrunk->failure);
   } else {
     std::string verdict = "nothing violated";
-    if (plan.is_beyond_budget) verdict = "more replicas lied than the group tolerates, but no slot was decided twice";
+    if (is_beyond_bound) verdict = "more replicas lied than the group tolerates, but no slot was decided twice";
     if (expected) verdict = "agreement was violated, as expected: " + *expected;
     text.add("seed {}: {}; {}, {}, {}", seed, verdict, plural(outcome.slots, "slot"),
              plural(outcome.commands, "command"), plural(outcome.simulated_ms / 1000, "simulated second"));
@@ -276,18 +285,20 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
-  const sim::PlanOptions planned = plan_options(a, options.program);
-  const auto run_seed = [&](std::uint64_t seed) { return simulate_seed(a, seed, sim::make_plan(seed, planned)); };
-  const auto ran = sim::run_seeds(first, last, run_seed, jobs, a.first, [&](const sim::Totals& now) {
+  const scenario::DrawOptions planned = draw_options(a, options.program);
+  const auto run_seed = [&](std::uint64_t seed) {
+    return simulate_seed(a, seed, scenario::draw_scenario(seed, planned));
+  };
+  const auto ran = scenario::run_seeds(first, last, run_seed, jobs, a.first, [&](const scenario::Totals& now) {
     progress->show(now.seeds, plural(now.failures.size(), "violation"));
   });
   progress.reset();
-  const sim::Totals totals = or_throw(ran);
+  const scenario::Totals totals = or_throw(ran);
   const auto expected = totals.failures.empty() ? expected_violation(totals.faults) : std::nullopt;
   const double seconds = seconds_since(started);
 
   Lines text;
-  for (const sim::FailedSeed& failure : totals.failures) add_violation(text, a, failure);
+  for (const scenario::FailedSeed& failure : totals.failures) add_violation(text, a, failure);
   text.add("{}, {}; {}, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)", plural(totals.seeds, "seed"),
            plural(totals.failures.size(), expected ? "unexpected violation" : "violation"),
            plural(totals.commands, "command"), static_cast<double>(totals.simulated_ms) / 3'600'000, seconds,
@@ -301,7 +312,7 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
 }
 
 CommandResult run_slowness_search(const GlobalOptions& options, const SimArguments& a) {
-  const std::uint32_t replicas = plan_options(a, options.program).replicas;
+  const std::uint32_t replicas = draw_options(a, options.program).replicas;
   const auto search = lab_of(a.engine).search_slowness;
   if (search == nullptr) throw user_error("--slowness: {} does not replace a slow liar; leave out --engine", a.engine);
   if (replicas == 0) throw UserError("--slowness needs a group of one size; give --replicas a number");
@@ -329,9 +340,9 @@ CommandResult run_slowness_search(const GlobalOptions& options, const SimArgumen
 
 }  // namespace
 
-void add_sim_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command =
-      app.add_subcommand("sim", "run the deterministic simulator, which tries to break the group with seeded faults");
+void describe_sim_command(Subcommand command, const GlobalOptions& options) {
+  command.needs(kNoCluster)
+      .has_help("run the deterministic simulator, which tries to break the group with seeded faults");
   const auto a = std::make_shared<SimArguments>();
   a->program = shell_word(options.program_name);
   command.add_option("--engine", a->engine, "the consensus protocol: " + engine_names(""))

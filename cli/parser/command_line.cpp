@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cmath>
 #include <iostream>
+#include <map>
 #include <set>
 #include <span>
 
@@ -16,6 +17,12 @@
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {
+
+struct ParserState {
+  std::function<CommandResult()> chosen;  // the action of the command that the user has named
+  std::map<const CLI::App*, Needs> needs;
+  std::set<std::string> absent;  // the commands of the lab, in a program without it
+};
 
 namespace {
 
@@ -177,6 +184,17 @@ Option Option::show_default() const { return Option(option_->capture_default_str
 Option Option::show_default(const std::string& text) const { return Option(option_->default_str(text)); }
 Option Option::hidden() const { return Option(option_->group("")); }
 
+UserError needs_lab(std::string_view what) {
+  return UserError(fmt::format(
+      "{} needs the lab, which this program lacks; use a release, or build with -DBREAKWATER_LAB=ON", what));
+}
+
+Option Option::needs_lab() const {
+  if (kHasLab) return *this;
+  option_->check([name = option_->get_name()](const std::string&) -> std::string { throw cli::needs_lab(name); });
+  return hidden();
+}
+
 Option Option::range(double minimum, double maximum) const {
   return Option(option_->check([=](const std::string& given) {
     double value = 0;
@@ -187,7 +205,23 @@ Option Option::range(double minimum, double maximum) const {
 }
 
 Subcommand Subcommand::add_subcommand(const std::string& name, const std::string& help) const {
-  return {app_->add_subcommand(name, help)->fallthrough()->group(kNoHeading), chosen_};
+  return {app_->add_subcommand(name, help)->fallthrough()->group(kNoHeading), state_};
+}
+
+void Subcommand::add_absent(const std::string& name) const {
+  state_->absent.insert(name);
+  app_->add_subcommand(name)->group("")->preparse_callback([*this, name](std::size_t) { refuse_if_absent(name); });
+}
+
+void Subcommand::refuse_if_absent(const std::string& name) const {
+  if (state_->absent.contains(name)) throw needs_lab(fmt::format("'{}'", name));
+}
+
+Subcommand Subcommand::has_help(const std::string& help) const { return {app_->description(help), state_}; }
+
+Subcommand Subcommand::needs(Needs needs) const {
+  state_->needs[app_] = needs;
+  return *this;
 }
 
 template <class T>
@@ -203,6 +237,12 @@ Option Subcommand::add_option(const std::string& name, T& value, const std::stri
     });
   }
   return Option(option);
+}
+
+Option Subcommand::add_unchecked(const std::string& name, std::vector<std::string>& values, const std::string& help,
+                                 bool is_number) const {
+  const CLI::callback_t keep = [&values](const CLI::results_t& given) { return values = given, true; };
+  return Option(app_->add_option(name, keep, help)->type_name(is_number ? "UINT" : "TEXT"));
 }
 
 Option Subcommand::add_flag(const std::string& name, bool& value, const std::string& help) const {
@@ -229,15 +269,15 @@ CommandNode Subcommand::tree() const {
     const bool is_inherited = option == app_->get_help_ptr() && app_->get_parent() != nullptr;
     if (!option->get_group().empty() && !is_inherited) node.options.push_back(node_of(*option));
   }
-  for (CLI::App* under : app_->get_subcommands([](CLI::App*) { return true; }))
-    node.commands.push_back(Subcommand(under, chosen_).tree());
+  for (CLI::App* under : app_->get_subcommands([](CLI::App* any) { return !any->get_group().empty(); }))
+    node.commands.push_back(Subcommand(under, state_).tree());
   return node;
 }
 
 void Subcommand::runs(std::function<CommandResult()> action) const {
-  app_->callback([app = app_, chosen = chosen_, run = std::move(action)] {
+  app_->callback([app = app_, state = state_, run = std::move(action)] {
     if (app->get_subcommands().empty()) {
-      *chosen = run;
+      state->chosen = run;
       return;
     }
     for (const CLI::Option* option : own_options(app)) {
@@ -249,11 +289,11 @@ void Subcommand::runs(std::function<CommandResult()> action) const {
 }
 
 CommandResult run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
-                               const std::function<void(const std::string&)>& prepare) {
+                               const std::function<void(const std::string&, const Needs&)>& prepare) {
   CLI::App app("A Byzantine-fault-tolerant replicated service that orders bookings.", "breakwater");
   app.set_help_flag("-h,--help", "print this help");
-  std::function<CommandResult()> chosen;
-  const Subcommand root(app.fallthrough(), &chosen);
+  ParserState state;
+  const Subcommand root(app.fallthrough(), &state);
   describe(root);
 
   if (argc > 1 && std::string_view(argv[1]) == "--complete") {
@@ -278,9 +318,14 @@ CommandResult run_command_line(int argc, char** argv, const std::function<void(S
     throw UserError(misspelt(app, {argv + 1, argv + argc}).value_or(explained(app, error)));
   }
 
-  if (!chosen) throw UserError("no command given; 'breakwater --help' lists them");
-  prepare(fmt::format("{}", fmt::join(chosen_path(&app), " ")));
-  return chosen();
+  if (!state.chosen) throw UserError("no command given; 'breakwater --help' lists them");
+  Needs needs;
+  for (const CLI::App* at = &app; !at->get_subcommands().empty();) {
+    at = at->get_subcommands().front();
+    if (state.needs.contains(at)) needs = state.needs.at(at);
+  }
+  prepare(fmt::format("{}", fmt::join(chosen_path(&app), " ")), needs);
+  return state.chosen();
 }
 
 using Text = const std::string&;

@@ -5,8 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "build_options.hpp"
 #include "cli/output/printer.hpp"
 #include "cli/parser/command_tree.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace CLI {
 class App;
@@ -14,6 +16,17 @@ class Option;
 }  // namespace CLI
 
 namespace breakwater::cli {
+
+// What a command makes of --dir and --timeout. Unless it says so, it has the needs of the command above it.
+struct Needs {
+  enum class Clusters : std::uint8_t { none, one, several } clusters = Clusters::one;
+  bool uses_timeout = false;    // otherwise --timeout limits its whole run
+  const char* why_no_dir = "";  // optional, for Clusters::none
+};
+inline constexpr Needs kNoCluster{Needs::Clusters::none};
+inline constexpr Needs kRunningGroup{.uses_timeout = true};  // it waits for the group of one cluster
+
+struct ParserState;
 
 // Option and Subcommand are handles. They are valid until run_command_line() returns.
 class Option {
@@ -32,6 +45,8 @@ class Option {
   Option show_default() const;
   Option show_default(const std::string& text) const;
   Option hidden() const;
+  // A program without the lab hides the option, and refuses it.
+  Option needs_lab() const;
 
  private:
   CLI::Option* option_;
@@ -40,9 +55,19 @@ class Option {
 // A subcommand also takes the options of the commands above it.
 class Subcommand {
  public:
-  Subcommand(CLI::App* app, std::function<CommandResult()>* chosen) : app_(app), chosen_(chosen) {}
+  Subcommand(CLI::App* app, ParserState* state) : app_(app), state_(state) {}
 
   Subcommand add_subcommand(const std::string& name, const std::string& help) const;
+  // Adds a command of the lab. In a program without the lab, it is hidden and refused, and `describe` is not compiled.
+  void add_of_lab(const std::string& name, const auto& describe) const {
+    if constexpr (kHasLab) describe(add_subcommand(name, ""));
+    else add_absent(name);
+  }
+  // Throws UserError if this is the name of such a command, and the program lacks it.
+  void refuse_if_absent(const std::string& name) const;
+  Subcommand has_help(const std::string& help) const;
+  Subcommand needs(Needs needs) const;
+
   // `value` must live until the command has run. The end of command_line.cpp lists the types that work. A plain
   // std::string that is not required() refuses an empty value, which would look as if the option were left out.
   template <class T>
@@ -52,6 +77,9 @@ class Subcommand {
   Option add_repeatable(const std::string& name, std::vector<T>& values, const std::string& help) const {
     return add_option(name, values, help).one_value_each_time();
   }
+  // An option whose one value the command checks itself. `values` gets that value, as it was typed.
+  Option add_unchecked(const std::string& name, std::vector<std::string>& values, const std::string& help,
+                       bool is_number) const;
   Option add_flag(const std::string& name, bool& value, const std::string& help) const;
   void needs_subcommand() const;
   // Gives this heading in --help to the commands that were added since the last call.
@@ -69,14 +97,19 @@ class Subcommand {
   }
 
  private:
+  void add_absent(const std::string& name) const;
+
   CLI::App* app_;
-  std::function<CommandResult()>* chosen_;  // the parser puts the action of the chosen command here
+  ParserState* state_;
 };
 
 // Lets `describe` add the commands, then runs the chosen one and returns its result. Throws UserError for a wrong
 // command line. If the first word is --complete, it prints what may follow the other words instead. `prepare` runs just
-// before the command, and gets its name, such as "store check".
+// before the command, and gets its name, such as "store check", and its needs.
 CommandResult run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
-                               const std::function<void(const std::string&)>& prepare);
+                               const std::function<void(const std::string&, const Needs&)>& prepare);
+
+// Says that the program lacks the lab, which `what` needs.
+UserError needs_lab(std::string_view what);
 
 }  // namespace breakwater::cli

@@ -1,5 +1,5 @@
 // The lab's plug-in for a node. It makes the replica play a strategy, follow the rules of a scenario, and suffer faulty
-// links. A real process (faulty_process.cpp) and a simulated host each derive from it, and choose the faults.
+// links. A real process (lab/process/) and a simulated host each derive from it, and choose the faults.
 #pragma once
 
 #include "lab/adversary/replica_faults.hpp"

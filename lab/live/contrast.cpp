@@ -101,13 +101,13 @@ class ChangingTestbed final : public scenario::LiveTestbed {
     // A newcomer to a Raft group believes any member, so keep the deceived follower down during the change. That uses
     // up the group's one fault, so the Byzantine replica stops lying until the follower is back.
     settle();
-    apply(scenario::SetStrategy{kByzantine, "none"});
-    apply(scenario::Crash{kVictim});
+    inject(fault::SetStrategy{kByzantine, "none"});
+    inject(fault::Crash{kVictim});
     raft_lies = lies()[kByzantine];
     change_engine();
-    apply(scenario::Restart{kVictim});
+    inject(fault::Restart{kVictim});
     group().release();
-    apply(scenario::SetStrategy{kByzantine, "equivocate"});
+    inject(fault::SetStrategy{kByzantine, "equivocate"});
     for (int round = 0; round < kRoundsAfterChange && is_live; ++round) race();
     pbft_lies = lies()[kByzantine] - raft_lies;
     return LiveTestbed::audit();
@@ -223,7 +223,7 @@ ContrastRow contrast_fault_model(const std::filesystem::path& parent_dir, const 
 ContrastRow contrast_strategy(const std::filesystem::path& parent_dir, const std::string& strategy) {
   FaultModelFile raft("raft", "byzantine"), pbft("pbft", "byzantine");
   for (FaultModelFile* file : {&raft, &pbft}) {
-    std::get<scenario::SetStrategy>(file->scenario.steps.front().action).name = strategy;
+    std::get<fault::SetStrategy>(std::get<fault::Fault>(file->scenario.steps.front().action)).name = strategy;
     const auto checked = scenario::parse(scenario::to_toml(file->scenario), "", scenario::Target::live);
     if (!checked) throw UserError("--byzantine:" + checked.error().substr(checked.error().find(' ')));
     file->explanation = "Two desks raced for the same suites. ";

@@ -13,7 +13,6 @@
 #include "admin/reconfig/group_change.hpp"
 #include "admin/stores/cluster_audit.hpp"
 #include "core/text/named_replicas.hpp"
-#include "lab/adversary/strategies.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -65,7 +64,7 @@ std::set<ReplicaId> end_faults(const ClusterDir& cluster) {
   constexpr std::chrono::seconds kTimeout{3};
   std::map<ReplicaId, Bytes> frames;
   for (const ReplicaId id : cluster.quorums().ids())
-    frames[id] = encode_frame(SetFaults{.strategy = "", .scenario = "", .host = std::vector<HostFault>()});
+    frames[id] = encode_frame(SetFaults{.strategy = "", .scenario = "", .host = ""});
   std::set<ReplicaId> unconfirmed = set_links(cluster, {}, kTimeout);
   unconfirmed.merge(send_to_running(cluster, std::move(frames), kTimeout));
   std::erase_if(unconfirmed, [&](ReplicaId id) { return must_be_replaced(cluster, *cluster.config.member(id)); });
@@ -152,14 +151,6 @@ ClusterDir open_cluster_for_faults(const std::filesystem::path& dir) {
                               command_for(dir, "start --detach --fault-injection")));
 }
 
-void expect_fault_injection(const ClusterDir& cluster, std::string_view what) {
-  if (cluster.config.fault_injection) return;
-  throw UserError(
-      fmt::format("{} needs fault_injection = true in {}; start a new cluster that has it: "
-                  "breakwater start --detach --dir NEW_DIR --fault-injection",
-                  what, cluster.cluster_file().string()));
-}
-
 std::map<ReplicaId, StatusReport> send_until_confirmed(const ClusterDir& cluster,
                                                        const std::map<ReplicaId, Bytes>& frames,
                                                        const std::function<bool()>& keeps_waiting) {
@@ -211,25 +202,25 @@ std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<R
   return send_to_running(cluster, std::move(frames), timeout);
 }
 
-std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
-                                   const std::string& strategy, std::chrono::milliseconds timeout) {
+std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::vector<fault::SetStrategy>& strategies,
+                                   std::chrono::milliseconds timeout) {
   expect_fault_injection(cluster, "changing a strategy");
-  if (const auto parsed = adversary::parse_strategy(strategy, cluster.config); !strategy.empty() && !parsed)
-    throw UserError(parsed.error());
   std::map<ReplicaId, Bytes> frames;
-  for (const ReplicaId id : ids) {
-    if (cluster.config.member(id) == nullptr)
-      throw UserError(fmt::format("there is no replica {}; name one of {}", id.value, ids_of(cluster.config)));
-    frames[id] = encode_frame(SetFaults{.strategy = strategy});
+  for (const fault::SetStrategy& each : strategies) {
+    if (cluster.config.member(each.replica) == nullptr)
+      throw UserError(
+          fmt::format("there is no replica {}; name one of {}", each.replica.value, ids_of(cluster.config)));
+    frames[each.replica] = encode_frame(SetFaults{.strategy = each.text()});
   }
   return send_to_running(cluster, std::move(frames), timeout);
 }
 
-std::set<ReplicaId> set_links(const ClusterDir& cluster, const scenario::SetLinks& step,
+std::set<ReplicaId> set_links(const ClusterDir& cluster, const fault::SetLinks& links,
                               std::chrono::milliseconds timeout) {
+  const LinkSetting& step = links.setting;
   std::map<ReplicaId, SetLinkFaults> requests;
   for (const ReplicaId from : cluster.quorums().ids()) {
-    if (step.covers(from, scenario::kAllClients)) requests[from].clients = step.fault;
+    if (step.covers(from, kAllClients)) requests[from].clients = step.fault;
     for (const ReplicaId to : cluster.quorums().ids()) {
       if (to != from && step.covers(from, to)) requests[from].links[to] = step.fault;
     }

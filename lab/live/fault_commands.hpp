@@ -5,31 +5,29 @@
 #include <set>
 
 #include "admin/reconfig/operator_session.hpp"
-#include "lab/scenario/scenario.hpp"
+#include "lab/fault/fault.hpp"
+#include "lab/plugins.hpp"
 #include "node/program.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
 
-// Carries out a scenario's step `links`; the links that it does not cover stay as they are. Waits up to `timeout` for
+// The links that `links` does not cover stay as they are. Waits up to `timeout` for
 // the running replicas to confirm, and returns those that did not. Needs an operator's key and a cluster with fault
 // injection. Throws UserError.
-std::set<ReplicaId> set_links(const ClusterDir& cluster, const scenario::SetLinks& step,
+std::set<ReplicaId> set_links(const ClusterDir& cluster, const fault::SetLinks& links,
                               std::chrono::milliseconds timeout);
 // Like set_links(), but each replica gets its own faults, so that the two directions of a link may differ.
 std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
                                      std::chrono::milliseconds timeout);
 
-// These replicas play this strategy from now on, without a restart. `strategy` is as --byzantine takes it; an empty one
-// makes them follow the protocol again. Waits, returns and throws as set_links() does. It also throws for a wrong
-// strategy or replica.
-std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
-                                   const std::string& strategy, std::chrono::milliseconds timeout);
+// Each replica plays its strategy from now on, without a restart. Waits, returns and throws as set_links() does. It
+// also throws for a wrong replica. The caller guarantees strategies of the cluster's engine.
+std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::vector<fault::SetStrategy>& strategies,
+                                   std::chrono::milliseconds timeout);
 
 // Like open_cluster(), but if there is no cluster, the error says how to start one that allows fault injection.
 ClusterDir open_cluster_for_faults(const std::filesystem::path& dir);
-// Throws a UserError that begins with `what`, unless the cluster allows fault injection.
-void expect_fault_injection(const ClusterDir& cluster, std::string_view what);
 // Sends each running replica its frame. Waits and returns as set_links() does. Throws UserError, also if none runs.
 std::set<ReplicaId> send_to_running(const ClusterDir& cluster, std::map<ReplicaId, Bytes> frames,
                                     std::chrono::milliseconds timeout);

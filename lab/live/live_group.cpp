@@ -10,8 +10,7 @@
 #include "admin/health/group_status.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/process.hpp"
-#include "lab/injection/host_faults.hpp"
-#include "lab/pages/report.hpp"
+#include "lab/trace/recorded_run.hpp"
 
 namespace breakwater::scenario {
 
@@ -24,8 +23,6 @@ std::unique_ptr<ClusterClient> make_poller(const ClusterDir& cluster) {
   return std::make_unique<ClusterClient>(cluster, asking_client(cluster));
 }
 
-bool ends_process(const HostFault& fault) { return HostFaults::ends_process(sim::FaultKind{fault.kind}); }
-
 }  // namespace
 
 std::unique_lock<std::mutex> lock_forks() {
@@ -36,7 +33,7 @@ std::unique_lock<std::mutex> lock_forks() {
 std::set<ReplicaId> twinned_in(const Scenario& scenario) {
   std::set<ReplicaId> ids;
   for (const Step& step : scenario.steps) {
-    if (const auto* twin = std::get_if<Twin>(&step.action)) ids.insert(twin->replica);
+    if (const auto* twin = step.as<fault::Twin>()) ids.insert(twin->replica);
   }
   return ids;
 }
@@ -44,7 +41,9 @@ std::set<ReplicaId> twinned_in(const Scenario& scenario) {
 LiveGroup::LiveGroup(Owner of_processes, const ClusterDir& cluster)
     : while_waiting([] { std::this_thread::sleep_for(std::chrono::milliseconds(1)); }),
       owns_processes_(of_processes == Owner::experiment),
-      links_(cluster.quorums().ids(), {}) {
+      links_(cluster.quorums().ids()) {
+  links_.now_ms = [] { return Clock::now().time_since_epoch() / std::chrono::milliseconds(1); };
+  links_.draw_below = [this](std::uint64_t limit) { return random_.below(limit); };
   directories_.push_back({cluster, make_poller(cluster)});
 }
 
@@ -53,6 +52,7 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, Fresh fresh) : LiveGroup(Owner::
   fresh_ = std::move(fresh);
   rules_ = "";
   if (!fresh_.twinned.empty()) make_twins_dir();
+  for (const ReplicaId id : fresh_.twinned) links_.add({id, true});
   for (const ReplicaId id : cluster.quorums().ids()) {
     if (fresh_.traces) begin_trace(cluster.replica_dir(id));
   }
@@ -96,7 +96,7 @@ void LiveGroup::start(const ProcessIds& process_ids) {
     const ReplicaId id = process_id.replica;
     std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
     if (is_controlled) words.emplace_back("--controlled");
-    if (host_faults_.contains(id)) std::erase_if(host_faults_.at(id), ends_process);
+    if (host_faults_.contains(id)) std::erase_if(host_faults_.at(id), fault::ends_process);
 
     const auto lock = lock_forks();
     const pid_t pid = spawn_program(words, cluster.replica_dir(id) / "log", Lifetime::killed_with_caller);
@@ -219,7 +219,7 @@ void LiveGroup::forget_ended() {
     const ReplicaId id = process_id.replica;
     if (!owns_processes_ || !has_ended(processes_.at(process_id).pid)) continue;
     forget(process_id);
-    if (host_faults_.contains(id) && std::ranges::any_of(host_faults_.at(id), ends_process)) continue;
+    if (host_faults_.contains(id) && std::ranges::any_of(host_faults_.at(id), fault::ends_process)) continue;
     unexpected_exits_[id] = fmt::format("replica {} ended by itself; its log ends with: {}", id.value,
                                         last_log_line(cluster_of(process_id), id));
   }
@@ -318,7 +318,7 @@ std::set<ReplicaId> LiveGroup::awaiting_faults() {
   forget_ended();
   std::set<ReplicaId> ids;
   for (const auto& [id, faults] : host_faults_) {
-    if (processes_.contains({id}) && std::ranges::any_of(faults, ends_process)) ids.insert(id);
+    if (processes_.contains({id}) && std::ranges::any_of(faults, fault::ends_process)) ids.insert(id);
   }
   return ids;
 }
@@ -338,7 +338,7 @@ bool LiveGroup::has_quorum() const {
   return std::ranges::any_of(running(), [this](ProcessId process_id) {
     std::set<ReplicaId> reached{process_id.replica};
     for (const auto& [id, peer] : links_of(process_id)) {
-      if (processes_.contains(peer) && !links_.fault_of(process_id, peer).is_cut()) reached.insert(peer.replica);
+      if (processes_.contains(peer) && !links_.fault_of({process_id, peer}).is_cut()) reached.insert(peer.replica);
     }
     return reached.size() >= cluster().quorums().quorum;
   });

@@ -4,9 +4,8 @@
 
 #include <mutex>
 
-#include "lab/injection/scenario_progress.hpp"
 #include "lab/live/experiment.hpp"
-#include "lab/scenario/link_table.hpp"
+#include "lab/process/scenario_progress.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::scenario {
@@ -20,7 +19,7 @@ std::unique_lock<std::mutex> lock_forks();
 // hear.
 //
 // No process that it starts outlives this object, or its thread. Any function may throw UserError or ExperimentFailed.
-class LiveGroup {
+class LiveGroup final : private Processes {
  public:
   // Starts the replicas of a new cluster. `twinned` may get a twin later. With `traces`, the replicas write the files
   // that read_trace() reads.
@@ -31,7 +30,7 @@ class LiveGroup {
   LiveGroup(const ClusterDir& cluster, Fresh fresh);
   // Connects to the replicas of a group that runs already.
   explicit LiveGroup(const ClusterDir& running);
-  ~LiveGroup();
+  ~LiveGroup() override;
   LiveGroup(const LiveGroup&) = delete;
   LiveGroup& operator=(const LiveGroup&) = delete;
 
@@ -49,10 +48,10 @@ class LiveGroup {
   // The rules apply from the next release() on, and their `time_ms` counts from this call.
   void begin_rules(const Scenario& scenario);
   void end_rules();
-  // Carries out any action but Book. The caller guarantees that parse() accepts it for this kind of group. A twin
-  // begins with a copy of its replica's store, unless that replica has never worked.
-  void apply(const StepAction& action);
-  // A process that apply() starts does nothing until this call, so steps that are due together take effect together.
+  // The caller guarantees that this kind of group can play the fault. A twin begins with a copy of its replica's store,
+  // unless that replica has never worked.
+  void inject(const fault::Fault& fault);
+  // A process that inject() starts does nothing until this call, so steps that are due together take effect together.
   void release();
   // For a running group: ends the strategies, the rules and the faults that it was given. Waits even after Ctrl-C.
   // Returns the replicas that did not confirm that.
@@ -108,10 +107,15 @@ class LiveGroup {
   std::map<ReplicaId, ProcessId> links_of(ProcessId process_id) const;
 
   // In live_group_faults.cpp
-  void inject(const sim::FaultEvent& fault);
-  void change_links(const auto& step);
-  void recover();
-  void start_twin(ReplicaId id);
+  bool crash(ReplicaId id) override { return kill({id}), true; }
+  void kill_all() override { kill(cluster().quorums().ids()); }
+  void restart(ReplicaId id, bool has_amnesia) override;
+  bool pause(ReplicaId id, std::uint64_t ms) override;
+  bool wipe_store(ReplicaId id) override;
+  void start_twin(ReplicaId id) override;
+  void set_strategy(ReplicaId id, const std::string& strategy) override;
+  void recover() override;
+  void expect_host_faults(ProcessId process_id) const;
   void end_pauses(Clock::time_point until);
   void send_links(const ProcessIds& process_ids);
   void send_faults(const ProcessIds& process_ids);
@@ -120,7 +124,7 @@ class LiveGroup {
 
   void make_twins_dir();
   void start(const ProcessIds& process_ids);
-  void start_stopped();
+  void start_stopped() override;
   void kill(const std::vector<ReplicaId>& ids);
   void wait_for(const std::string& what, const std::function<bool()>& holds);
   void wait_for_links();
@@ -142,8 +146,9 @@ class LiveGroup {
   std::size_t rule_count_ = 0;
   ScenarioProgress progress_;
   std::map<ReplicaId, std::string> strategies_;
-  std::map<ReplicaId, std::vector<HostFault>> host_faults_;
-  LinkTable links_;
+  std::map<ReplicaId, std::vector<fault::Fault>> host_faults_;
+  Random random_{1};
+  LinkState links_;
   bool has_sent_links_ = false;
 };
 

@@ -5,11 +5,11 @@
 
 #include "admin/interrupts.hpp"
 #include "admin/stores/local_stores.hpp"
-#include "booking/fields.hpp"
+#include "lab/fault/toml.hpp"
 #include "lab/live/fault_commands.hpp"
 #include "lab/live/live_group.hpp"
-#include "lab/pages/report.hpp"
 #include "lab/scenario/file.hpp"
+#include "lab/trace/recorded_run.hpp"
 #include "node/old_copy.hpp"
 #include "store/lmdb/blank_store.hpp"
 
@@ -30,6 +30,14 @@ std::string rules_as_toml(const Scenario& scenario) {
   return rules.rules.empty() && rules.byzantine.empty() ? "" : to_toml(rules);
 }
 
+// The receiver applies them all to itself, so they name replica 0, which every scenario has.
+std::string host_faults_as_toml(const std::vector<fault::Fault>& faults) {
+  std::string text;
+  for (const fault::Fault& each : faults)
+    text += "[[step]]\n" + fault::fault_keys(fault::with_replicas(each, [](ReplicaId) { return ReplicaId(0); }), {});
+  return text;
+}
+
 // Replaces the store by a blank one, and keeps the key that may have voted. Only a Byzantine replica may do that.
 void forget_store(const std::filesystem::path& data_dir, ReplicaId id) {
   std::filesystem::remove_all(data_dir / "store");
@@ -40,7 +48,9 @@ void forget_store(const std::filesystem::path& data_dir, ReplicaId id) {
 }  // namespace
 
 void LiveGroup::set_network(const Network& network, std::uint64_t seed) {
-  links_ = LinkTable(cluster().quorums().ids(), network, seed);
+  random_ = Random(seed);
+  links_.heal();
+  network.give_to(links_);
   if (has_sent_links_ || !network.is_local()) send_links(running());
 }
 
@@ -88,70 +98,68 @@ std::set<ReplicaId> LiveGroup::end_faults() {
   }
   std::set<ReplicaId> unconfirmed =
       frames.empty() ? std::set<ReplicaId>() : send_to_running(cluster(), frames, kCleanUpTimeout);
-  if (has_sent_links_) unconfirmed.merge(set_links(cluster(), SetLinks{}, kCleanUpTimeout));
+  if (has_sent_links_) unconfirmed.merge(set_links(cluster(), {}, kCleanUpTimeout));
   return unconfirmed;
 }
 
 // --- steps
 
-void LiveGroup::change_links(const auto& step) {
-  links_.apply(step);
-  send_links(running());
-}
+void LiveGroup::inject(const fault::Fault& fault) {
+  if (fault::apply_to(links_, fault)) return send_links(running());
+  if (fault::apply_to(*this, fault)) return;
 
-void LiveGroup::apply(const StepAction& action) {
-  const booking::Overloaded carry_out{
-      [this](const Crash& crash) { kill({crash.replica}); },
-      [this](const Restart& restart) {
-        kill({restart.replica});
-        if (restart.amnesia) forget_store(cluster().replica_dir(restart.replica), restart.replica);
-        if (restart.amnesia) without_store_.erase(restart.replica);
-        if (!without_store_.contains(restart.replica)) start({{restart.replica}});
-      },
-      [this](const SetStrategy& set) {
-        strategies_[set.replica] = set.text();
-        send_faults({{set.replica, false}, {set.replica, true}});
-      },
-      [this](const Twin& twin) { start_twin(twin.replica); },
-      [this](const Recover&) { recover(); },
-      [this](const sim::FaultEvent& fault) { inject(fault); },
-      [](const Book&) { throw UserError("only the simulator can play this step; run without --live"); },
-      [this](const auto& step_of_links) { change_links(step_of_links); }};
-  std::visit(carry_out, action);
-}
+  BW_ASSERT(fault::is_of_host(fault));
+  const std::optional<ReplicaId> named = fault::replica_of(fault);
+  if (named && !owns_processes_ && !processes_.contains({*named}))
+    throw ExperimentFailed(fmt::format("replica {} does not run, so it cannot get its fault; start it", named->value));
 
-void LiveGroup::inject(const sim::FaultEvent& fault) {
-  if (is_fault_of_links(fault.kind)) return change_links(fault);
-
-  const ReplicaId host(fault.host);
-  switch (fault.kind) {
-    case sim::FaultKind::restart: return start_stopped();
-    case sim::FaultKind::kill_all: kill(cluster().quorums().ids()); return start_stopped();
-    case sim::FaultKind::pause:
-      release();
-      if (!processes_.contains({host})) return;
-      processes_.at({host}).paused_until = Clock::now() + std::chrono::milliseconds(fault.value);
-      return void(::kill(processes_.at({host}).pid, SIGSTOP));
-    case sim::FaultKind::wipe_disk:
-      kill({host});
-      std::filesystem::remove_all(cluster().replica_dir(host) / "store");
-      return void(without_store_.insert(host));
-    case sim::FaultKind::step_clocks:
-      for (const ReplicaId id : cluster().quorums().ids())
-        host_faults_[id].push_back({std::to_underlying(sim::FaultKind::skew_clock), fault.value});
-      return send_faults(running());
-    default:
-      if (!owns_processes_ && !processes_.contains({host}))
-        throw ExperimentFailed(
-            fmt::format("replica {} does not run, so it cannot get its fault; start it", host.value));
-      host_faults_[host].push_back({std::to_underlying(fault.kind), fault.value});
-      return send_faults({{host}});
+  ProcessIds struck;
+  for (const ReplicaId id : named ? std::vector{*named} : cluster().quorums().ids()) {
+    host_faults_[id].push_back(fault);
+    struck.insert({id});
   }
+  send_faults(struck);
+  if (!owns_processes_) std::ranges::for_each(struck, std::bind_front(&LiveGroup::expect_host_faults, this));
+}
+
+// A replica confirms a frame even if it does not know all of its fields.
+void LiveGroup::expect_host_faults(ProcessId process_id) const {
+  const auto process = processes_.find(process_id);
+  if (process == processes_.end() || figure_of(process->second.report.debug_counters, kCounterOfHostFaults) > 0) return;
+  throw ExperimentFailed(fmt::format(
+      "replica {} has ignored the fault of its host; give it this version of the program", process_id.replica.value));
+}
+
+void LiveGroup::restart(ReplicaId id, bool has_amnesia) {
+  kill({id});
+  if (has_amnesia) {
+    forget_store(cluster().replica_dir(id), id);
+    without_store_.erase(id);
+  }
+  if (!without_store_.contains(id)) start({{id}});
+}
+
+bool LiveGroup::pause(ReplicaId id, std::uint64_t ms) {
+  release();
+  if (!processes_.contains({id})) return false;
+  processes_.at({id}).paused_until = Clock::now() + std::chrono::milliseconds(ms);
+  return ::kill(processes_.at({id}).pid, SIGSTOP) == 0;
+}
+
+bool LiveGroup::wipe_store(ReplicaId id) {
+  kill({id});
+  std::filesystem::remove_all(cluster().replica_dir(id) / "store");
+  return without_store_.insert(id).second;
+}
+
+void LiveGroup::set_strategy(ReplicaId id, const std::string& strategy) {
+  strategies_[id] = strategy;
+  send_faults({{id, false}, {id, true}});
 }
 
 void LiveGroup::recover() {
   end_pauses(Clock::time_point::max());
-  change_links(Heal{});
+  inject(fault::Heal{});
   forget_ended();
   for (auto& [id, faults] : host_faults_) faults.clear();
   if (!host_faults_.empty()) send_faults(running());
@@ -207,7 +215,7 @@ SetFaults LiveGroup::faults_of(ProcessId process_id) const {
   SetFaults faults;
   if (strategies_.contains(self)) faults.strategy = strategies_.at(self);
   if (!processes_.at(process_id).is_idle) faults.scenario = rules_;
-  if (host_faults_.contains(self) && !process_id.is_twin) faults.host = host_faults_.at(self);
+  if (host_faults_.contains(self) && !process_id.is_twin) faults.host = host_faults_as_toml(host_faults_.at(self));
   for (const ReplicaId id : fresh_.twinned) {
     if (id != self) faults.twins[id] = cluster_of({id, !process_id.is_twin}).config.replicas.at(id).replica_port;
   }

@@ -110,11 +110,12 @@ std::size_t LiveTestbed::submit(ClientId client, const booking::Command& command
   return clients_.submit(client, command);
 }
 
-void LiveTestbed::apply(const StepAction& action) {
-  if (const auto* const strategy = std::get_if<SetStrategy>(&action)) byzantine_.insert(strategy->replica);
-  group_.apply(action);
-  if (std::holds_alternative<Twin>(action)) clients_.add_dir(group_.twins_dir());
-  if (const auto* const crash = std::get_if<Crash>(&action); crash != nullptr && on_crash) on_crash(crash->replica);
+void LiveTestbed::inject(const fault::Fault& fault) {
+  if (const auto* const strategy = std::get_if<fault::SetStrategy>(&fault)) byzantine_.insert(strategy->replica);
+  group_.inject(fault);
+  if (std::holds_alternative<fault::Twin>(fault)) clients_.add_dir(group_.twins_dir());
+  if (const auto* const crash = std::get_if<fault::Crash>(&fault); crash != nullptr && on_crash)
+    on_crash(crash->replica);
 }
 
 std::vector<std::uint64_t> LiveTestbed::end_rules() {

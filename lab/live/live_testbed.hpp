@@ -5,7 +5,7 @@
 
 #include "lab/live/live_clients.hpp"
 #include "lab/live/live_group.hpp"
-#include "lab/pages/report.hpp"
+#include "lab/trace/recorded_run.hpp"
 
 namespace breakwater::scenario {
 
@@ -29,7 +29,7 @@ class LiveTestbed : public Testbed {
   std::string cluster_file() override { return breakwater::to_toml(group_.cluster().config); }
   std::size_t unanswered() override { return clients_.unanswered(); }
   std::vector<Wait> waits() override { return clients_.waits(start_); }
-  void apply(const StepAction& action) override;
+  void inject(const fault::Fault& fault) override;
   std::map<ReplicaId, std::uint64_t> lies() override;
   std::uint64_t lies_of_strategies(ReplicaId id) override;
   std::set<ReplicaId> awaiting_faults() override { return group_.awaiting_faults(); }

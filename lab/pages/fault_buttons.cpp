@@ -10,7 +10,7 @@
 
 #include "admin/health/group_status.hpp"
 #include "gateway/dashboard/jobs.hpp"
-#include "lab/adversary/strategies.hpp"
+#include "lab/fault/fault.hpp"
 #include "lab/pages/web_files.hpp"
 #include "lab/plugins.hpp"
 #include "sdk/config/key_files.hpp"
@@ -34,11 +34,18 @@ struct FaultRequest {
   std::string strategy;
 };
 
-// The value of `links --between` that names all links of one replica to the others.
-std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
-  events::Numbers others = events::numbers_of(cluster.quorums().ids());
-  std::erase(others, replica.value);
-  return fmt::format("{}:{}", replica.value, fmt::join(others, ","));
+// The command that injects the fault. `links` takes at most one replica, with all its links to the others.
+Words command_of(const fault::SetLinks& links) {
+  const auto& [one, other, fault] = links.setting;
+  Words words = {"links"};
+  if (fault.loss_ppm > 0) words.insert(words.end(), {"--loss", fmt::format("{:g}", fault.loss_ppm / 1e6)});
+  if (fault.delay_ms > 0) words.insert(words.end(), {"--delay-ms", std::to_string(fault.delay_ms)});
+  if (fault.jitter_ms > 0) words.insert(words.end(), {"--jitter-ms", std::to_string(fault.jitter_ms)});
+  if (!one.empty()) words.insert(words.end(), {"--between", fmt::format("{}:others", one.begin()->value)});
+  return words;
+}
+Words command_of(const fault::SetStrategy& lie) {
+  return {"fault", "set", fmt::format("{}={}", lie.replica.value, lie.name)};
 }
 
 std::string failure_note(std::string_view error) {
@@ -73,16 +80,12 @@ class ActionRunner {
     if (!cluster.config.fault_injection) throw UserError("this cluster no longer allows fault injection");
     if (kReplicaActions.contains(action) && !cluster.config.replicas.contains(request.replica))
       throw UserError("the group has replicas " + ids_of(cluster.config));
-    const std::string links = links_of(cluster, request.replica);
     if (action == "lie") start_lie(cluster, request);
     else if (action == "stop") stop(id);
     else if (action == "restart") restart(id);
-    else if (action == "cut")
-      perform({"links", "--loss", "1", "--between", links}, fmt::format("The links of replica {} are cut.", id));
-    else if (action == "slow")
-      perform({"links", "--delay-ms", "100", "--jitter-ms", "20", "--between", links},
-              fmt::format("The links of replica {} now take 100 ms.", id));
-    else if (action == "heal") perform({"links"}, "All links are healed.");
+    else if (action == "cut") inject(fault::SetLinks{{{request.replica}, {}, kCut}});
+    else if (action == "slow") inject(fault::SetLinks{{{request.replica}, {}, {.delay_ms = 100, .jitter_ms = 20}}});
+    else if (action == "heal") inject(fault::SetLinks{});
     else if (action == "clear") perform({"fault", "clear"}, "All lies have ended. A conviction stays until a reset.");
     else if (action == "reset") reset();
     else if (action == "book") start_steady_load();
@@ -155,6 +158,12 @@ class ActionRunner {
     event_buffer_.note(success);
   }
 
+  void inject(const auto& fault) {
+    std::string sentence = fault.describe({}) + ".";
+    sentence.front() = static_cast<char>(std::toupper(sentence.front()));
+    perform(command_of(fault), sentence);
+  }
+
   void stop(const std::string& id) { perform({"stop", "--id", id}, fmt::format("Replica {} has stopped.", id)); }
 
   void restart(const std::string& id) {
@@ -176,12 +185,10 @@ class ActionRunner {
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
     const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
     if (!strategy) throw UserError(strategy.error());
-    const std::string id = std::to_string(request.replica.value);
     const Words desks = local_desks(cluster);
     const bool equivocates = strategy->name == "equivocate" || strategy->name == "collude";
     const auto race = equivocates && desks.size() >= 2 ? prepare_race(cluster) : std::nullopt;
-    perform({"fault", "set", id + "=" + request.strategy},
-            fmt::format("Replica {} now plays “{}”.", id, request.strategy));
+    inject(fault::SetStrategy{request.replica, request.strategy});
     if (race) {
       std::optional<Job> ada, ben;
       const auto reserve = [&](const std::string& desk, const std::string& buyer) -> Words {

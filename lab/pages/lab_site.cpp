@@ -10,11 +10,12 @@
 
 #include "crypto/transport_key.hpp"
 #include "gateway/routes.hpp"
+#include "lab/pages/report.hpp"
 #include "lab/pages/web_files.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/shipped.hpp"
 #include "lab/scenario/shrink.hpp"
-#include "lab/sim/workers.hpp"
+#include "lab/scenario/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "store/files/input_file.hpp"
 
@@ -123,7 +124,7 @@ HttpResponse play_file(const std::string& text) {
   const auto scenario = parse(text, "the scenario", Target::simulator);
   if (!scenario) return gateway::problem(400, "malformed", scenario.error());
 
-  const auto played = sim::run_in_child([&] {
+  const auto played = run_in_child([&] {
     silence_aborts();
     limit_this_run();
     return play_for_page(*scenario);

@@ -1,19 +1,15 @@
 #include "lab/pages/report.hpp"
 
 #include <algorithm>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <ranges>
 
-#include "booking/fields.hpp"
+#include "charts/timeline.hpp"
 #include "lab/adversary/client_names.hpp"
-#include "lab/pages/charts/timeline.hpp"
+#include "lab/fault/group_model.hpp"
 #include "lab/pages/web_files.hpp"
-#include "lab/scenario/link_table.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "node/events/event_fields.hpp"
-#include "node/monitoring/trace_buffer.hpp"
-#include "store/files/file_modes.hpp"
 
 namespace breakwater::scenario {
 
@@ -98,40 +94,17 @@ ReportJson views_json(const Timeline& timeline, std::uint64_t offset_ms) {
   return views;
 }
 
-// Follows the steps of a run, so that a page can draw which replicas they have crashed, and which links they have cut.
-class StepEffects {
- public:
-  explicit StepEffects(std::vector<ReplicaId> members) : members_(members), links_(std::move(members), {}) {}
-
-  ReportJson after(const StepAction& action) {
-    const booking::Overloaded apply{
-        [this](const Crash& crash) { down_.insert(crash.replica); },
-        [this](const Restart& restart) { down_.erase(restart.replica); },
-        [this](const Recover&) { down_.clear(), links_.apply(Heal{}); },
-        [this](const sim::FaultEvent& fault) {
-          if (fault.kind == sim::FaultKind::restart || fault.kind == sim::FaultKind::kill_all) down_.clear();
-          if (is_fault_of_links(fault.kind)) links_.apply(fault);
-        },
-        [this](const auto& other) {
-          if constexpr (requires { links_.apply(other); }) links_.apply(other);
-        }};
-    std::visit(apply, action);
-
-    ReportJson cut = ReportJson::array();
-    for (const ReplicaId from : members_) {
-      for (const ReplicaId to : members_) {
-        if (from != to && links_.fault_of({from}, {to}).is_cut())
-          cut.push_back(ReportJson::array({from.value, to.value}));
-      }
+// For a page that draws which replicas are down, and which links are cut.
+ReportJson condition_json(const fault::GroupModel& group) {
+  ReportJson cut = ReportJson::array();
+  for (const ProcessId from : group.links.processes()) {
+    for (const ProcessId to : group.links.processes()) {
+      if (from != to && group.links.fault_of({from, to}).is_cut())
+        cut.push_back(ReportJson::array({from.replica.value, to.replica.value}));
     }
-    return {{"down", events::numbers_of(down_)}, {"cut", cut}};
   }
-
- private:
-  std::vector<ReplicaId> members_;
-  LinkTable links_;
-  std::set<ReplicaId> down_;
-};
+  return {{"down", events::numbers_of(group.down)}, {"cut", cut}};
+}
 
 // The timeline of a run under the scenario's own load, which is so light that each slot and each command can be drawn.
 ReportJson detailed_timeline_json(const RecordedRun& run) {
@@ -140,9 +113,12 @@ ReportJson detailed_timeline_json(const RecordedRun& run) {
   for (const auto& [ms, slot] : timeline.decisions) decisions.push_back({ms, slot.value});
   for (const Wait& wait : timeline.waits) waits.push_back({wait.from_ms, wait.to_ms, wait.is_answered ? 1 : 0});
   json.update(timeline_json(run.scenario, run.verdict));
-  StepEffects effects(run.scenario.options.descriptor().quorums(run.scenario.options.replicas).ids());
+  fault::GroupModel group(run.scenario.options.descriptor().quorums(run.scenario.options.replicas).ids());
   for (std::size_t i = 0; i < run.verdict.actions.size(); ++i) {
-    if (!is_book(run.scenario.steps[i])) json["steps"][i].update(effects.after(run.verdict.actions[i]));
+    const auto* const fault = std::get_if<fault::Fault>(&run.verdict.actions[i]);
+    if (fault == nullptr) continue;
+    group.apply(*fault);
+    json["steps"][i].update(condition_json(group));
   }
   json.update({{"decisions", decisions}, {"waits", waits}, {"rules_end_ms", timeline.rules_end_ms}});
   return json;
@@ -249,20 +225,9 @@ ReportData report_data(const std::vector<RecordedRun>& runs) { return data_of(ru
 
 std::string html_report(const std::vector<RecordedRun>& runs) {
   const ReportData data = data_of(runs, true);
-  return gateway::render_page("report.html", data.json, data.event_lines, lab_web_files());
-}
-
-void begin_trace(const std::filesystem::path& data_dir) {
-  create_private_file(data_dir / TraceBuffer::kFileName);
-  const std::ofstream empty(data_dir / TraceBuffer::kFileName);
-}
-
-// Skips lines that do not parse: one may be incomplete if the disk was full.
-void read_trace(const std::filesystem::path& data_dir, std::vector<events::Event>& events) {
-  std::ifstream in(data_dir / TraceBuffer::kFileName);
-  for (std::string line; std::getline(in, line);) {
-    if (auto read = events::read_event(line)) events.push_back(std::move(read->event));
-  }
+  gateway::WebFiles files = lab_web_files();
+  files.merge(charts::chart_files());
+  return gateway::render_page("report.html", data.json, data.event_lines, std::move(files));
 }
 
 }  // namespace breakwater::scenario

@@ -46,7 +46,7 @@ std::unique_ptr<Engine> make_pbft_flooder(AdversaryParts& parts) {
   });
 }
 
-// The simulator's random plans pick a strategy by its position, so another order changes what each seed does.
+// The simulator's seeds pick a strategy by its position, so another order changes what each seed does.
 // clang-format off
 constexpr StrategyEntry kPbftStrategies[] = {
     {.name = "equivocate", .summary = "orders two buyers both ways, and accepts each; as a backup, votes twice",

@@ -42,7 +42,7 @@ std::vector<std::string> idle_liars(const Scenario& scenario, const Verdict& ver
   const bool is_cut_short = verdict.steps_done < scenario.steps.size() || std::ranges::count(verdict.fired, 0u) > 0;
   for (const auto& [id, lies] : verdict.lies) {
     if (lies > 0 || !must_lie(id) || is_cut_short) continue;
-    if (std::ranges::count(verdict.idle_strategies, id, &SetStrategy::replica) > 0) continue;
+    if (std::ranges::count(verdict.idle_strategies, id, &fault::SetStrategy::replica) > 0) continue;
     found.push_back(fmt::format(
         "replica {} is Byzantine, but never lied; give it a strategy or a rule, or remove it from 'byzantine'",
         id.value));

@@ -47,7 +47,8 @@ Expectation read_expectation(TableReader table, const Scenario& scenario) {
   Expectation expect;
   if (const auto safe = table.find("safe")) expect.safe = safe->flag();
   if (const auto live = table.find("live")) expect.live = live->flag();
-  if (const auto convicted = table.find("convicted")) expect.convicted = read_replicas(*convicted, scenario, true);
+  if (const auto convicted = table.find("convicted"))
+    expect.convicted = convicted->replicas(scenario.options.hosts(), true);
   if (const auto told_twice = table.find("told_twice")) expect.told_twice = told_twice->flag();
   if (const auto stalled = table.find("stalled")) expect.stalled = stalled->flag();
   if (const auto range = table.find("p50_ms")) expect.p50_ms = read_range(*range);
@@ -109,7 +110,7 @@ Scenario read_scenario(TableReader top, Target target, const ParseOptions& given
   if (settings) read_settings(*settings, scenario, target);
   if (network) scenario.network = read_network(TableReader(*network), scenario, given);
   if (load) scenario.load = read_load(TableReader(*load));
-  if (byzantine) scenario.byzantine = read_replicas(*byzantine, scenario, true);
+  if (byzantine) scenario.byzantine = byzantine->replicas(options.hosts(), true);
   for (const TableReader& rule : tables_of(rules)) scenario.rules.push_back(read_rule(rule, scenario, target));
   scenario.steps = read_steps(tables_of(steps), scenario, target);
   if (expect) scenario.expect = read_expectation(TableReader(*expect), scenario);
@@ -176,40 +177,10 @@ std::string to_toml(const Scenario& scenario) {
   return text;
 }
 
-std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenario, bool may_be_empty) {
-  std::set<ReplicaId> ids;
-  for (const FileValue& item : value.items(may_be_empty)) {
-    const ReplicaId id = item.replica(scenario.options.hosts());
-    if (!ids.insert(id).second) item.fail(fmt::format("'{}' has replica {} twice; name it once", value.key, id.value));
-  }
-  return ids;
-}
-
-void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view action) {
-  if (scenario.byzantine.contains(id)) return;
-  value.fail(fmt::format("replica {0} is correct, so it cannot {1}; add {0} to 'byzantine' at the top of the file",
-                         id.value, action));
-}
-
 std::string as_paragraph(std::string_view text) {
   std::istringstream words{std::string(text)};
   return printable(
       fmt::format("{}", fmt::join(std::vector<std::string>(std::istream_iterator<std::string>(words), {}), " ")));
 }
-
-std::string toml_string(std::string_view text) {
-  std::string quoted = "\"";
-  for (const char c : printable(std::string(text))) {
-    if (c == '"' || c == '\\') quoted += '\\';
-    quoted += c;
-  }
-  return quoted + '"';
-}
-
-std::string toml_number(std::uint64_t number) {
-  return number > kMaxTomlInteger ? toml_string(std::to_string(number)) : std::to_string(number);
-}
-
-std::string toml_list(const std::vector<std::string>& items) { return fmt::format("[{}]", fmt::join(items, ", ")); }
 
 }  // namespace breakwater::scenario

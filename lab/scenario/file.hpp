@@ -7,13 +7,6 @@
 
 namespace breakwater::scenario {
 
-// Where a scenario is to run. Each can play less than the one before it.
-enum class Target : std::uint8_t {
-  simulator,
-  live,     // processes that the run starts on this machine
-  running,  // a group that runs already, on any hosts
-};
-
 struct ParseOptions {
   // These two replace the file's own keys. Its regions are then fitted to the group's size.
   std::optional<std::string> engine = {};
@@ -28,8 +21,6 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
 
 // Returns what is wrong with this setting of cluster.toml, and the fix. It is enough that one engine has the setting.
 std::optional<std::string> setting_error(const std::string& name, std::optional<std::uint64_t> value);
-// Reads a share of lost messages, such as "0.01" or "1%", in parts per million.
-std::optional<std::uint32_t> parse_loss(std::string_view text);
 
 // Text that parse() turns into the same scenario. It leaves out defaults.
 std::string to_toml(const Scenario& scenario);
@@ -37,11 +28,10 @@ std::string to_toml(const adversary::Range& range);
 
 // One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
 std::string describe(const adversary::Rule& rule, std::string_view engine);
-std::string describe(const Step& step, const Scenario& scenario);
 std::string describe(const StepAction& action, const Scenario& scenario);
 // The settings and the network, as clauses. Empty if they are the defaults.
 std::vector<std::string> describe_conditions(const Scenario& scenario);
-// Like describe(), but the first step counts its time from the start.
+// The same with its trigger. The first step counts its time from the start.
 std::string describe_step(const Scenario& scenario, std::size_t index);
 
 }  // namespace breakwater::scenario

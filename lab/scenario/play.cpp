@@ -5,13 +5,14 @@
 
 #include <algorithm>
 
-#include "booking/fields.hpp"
 #include "core/text/plural.hpp"
 #include "lab/scenario/file.hpp"
 
 namespace breakwater::scenario {
 
 namespace {
+
+using fault::SetStrategy;
 
 constexpr std::uint64_t kLoadSuites = 48, kFirstRacedSuite = 12, kFirstSuiteWithBookSteps = 25;
 constexpr std::uint64_t kTimeoutsInStall = 5, kScenarioTickMs = 10;
@@ -116,21 +117,6 @@ class RaceLoad {
   bool has_raced_ = false;
 };
 
-// Replaces the roles in a step's action by the replicas that `bound` gives them.
-StepAction with_ids(StepAction action, const std::function<ReplicaId(ReplicaId role)>& bound) {
-  const auto id_of = [&](ReplicaId id) { return is_role(id) ? bound(id) : id; };
-  const auto replace_all = [&](std::set<ReplicaId>& ids) {
-    for (const ReplicaId id : std::exchange(ids, {})) ids.insert(id_of(id));
-  };
-  const booking::Overloaded replace{[&](sim::FaultEvent& fault) { fault.host = id_of(ReplicaId(fault.host)).value; },
-                                    [&](SetLinks& links) { replace_all(links.one), replace_all(links.other); },
-                                    [&](auto& other) {
-                                      if constexpr (requires { other.replica; }) other.replica = id_of(other.replica);
-                                    }};
-  std::visit(replace, action);
-  return action;
-}
-
 // Counts each Byzantine replica's lies, and finds the strategies that never acted.
 class LieCounter {
  public:
@@ -138,14 +124,14 @@ class LieCounter {
     for (const ReplicaId id : scenario.byzantine) by_steps_[id] = 0;
   }
 
-  // Call it before the action is carried out. Some steps are lies themselves, and count once.
-  void note(const StepAction& action) {
-    if (const auto* const twin = std::get_if<Twin>(&action)) ++by_steps_[twin->replica];
-    if (const auto* const restart = std::get_if<Restart>(&action); restart != nullptr && restart->amnesia)
-      ++by_steps_[restart->replica];
-    if (const auto* const fault = std::get_if<sim::FaultEvent>(&action)) note(*fault);
+  // Call it before the fault is injected. Some faults are lies themselves, and count once.
+  void note(const fault::Fault& fault) {
+    if (fault::is_lie(fault)) {
+      const std::optional<ReplicaId> named = fault::replica_of(fault);
+      if (const auto liar = named ? by_steps_.find(*named) : by_steps_.begin(); liar != by_steps_.end()) ++liar->second;
+    }
 
-    const auto* const strategy = std::get_if<SetStrategy>(&action);
+    const auto* const strategy = std::get_if<SetStrategy>(&fault);
     if (strategy == nullptr) return;
     by_steps_.try_emplace(strategy->replica, 0);
     const std::uint64_t lies = testbed_.lies_of_strategies(strategy->replica);
@@ -168,12 +154,6 @@ class LieCounter {
     SetStrategy strategy;
     std::uint64_t lies_before;
   };
-
-  void note(const sim::FaultEvent& fault) {
-    const bool sends_frames = fault.kind == sim::FaultKind::hostile_frames || fault.kind == sim::FaultKind::flood;
-    if (sends_frames && by_steps_.contains(ReplicaId(fault.host))) ++by_steps_[ReplicaId(fault.host)];
-    if (fault.kind == sim::FaultKind::impersonate && !by_steps_.empty()) ++by_steps_.begin()->second;
-  }
 
   Testbed& testbed_;
   std::map<ReplicaId, std::uint64_t> by_steps_;  // it has every Byzantine replica
@@ -276,13 +256,12 @@ class Player final : public Play {
   std::optional<Testbed::Violation> unexplained_damage() const {
     const sim::ClusterOptions& options = scenario_.options;
     for (const auto& [id, what] : verdict_.audit.damage) {
-      const auto damages = [host = id.value](const Step& step) {
-        const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
-        return fault != nullptr && fault->host == host &&
-               (fault->kind == sim::FaultKind::flip_bit || fault->kind == sim::FaultKind::wipe_disk);
+      const auto damages = [damaged = id](const StepAction& action) {
+        const auto* const fault = std::get_if<fault::Fault>(&action);
+        return fault != nullptr && fault::kind_of(*fault).damages_store && fault::replica_of(*fault) == damaged;
       };
       const bool is_byzantine = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value);
-      if (!is_byzantine && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
+      if (!is_byzantine && std::ranges::none_of(verdict_.actions, damages))
         return {{"stores", fmt::format("replica {} is correct, but its store is damaged: {}", id.value, what)}};
     }
     return std::nullopt;
@@ -372,13 +351,14 @@ class Player final : public Play {
 
   // While nobody leads, the roles follow from the last leader.
   ReplicaId replica_in(ReplicaId role) {
+    if (!fault::is_role(role)) return role;
     if (line_.empty()) {
       line_ = testbed_.members();
       ReplicaId leader = line_.front();
       for (const auto& [ms, known] : timeline_.leaders) leader = known.replica.value_or(leader);
       std::ranges::rotate(line_, std::ranges::find(line_, leader));
     }
-    return role == kPrimary ? line_.front() : role == kSuccessor ? line_.at(1) : line_.back();
+    return role == fault::kPrimary ? line_.front() : role == fault::kSuccessor ? line_.at(1) : line_.back();
   }
 
   void record_rules(std::vector<std::uint64_t> fired) {
@@ -409,15 +389,20 @@ class Player final : public Play {
 
   void take_step() {
     const std::size_t index = verdict_.steps_done++;
-    const StepAction& action = verdict_.actions.emplace_back(
-        with_ids(scenario_.steps[index].action, std::bind_front(&Player::replica_in, this)));
-    lie_counter_.note(action);
-    if (std::holds_alternative<Recover>(action)) verdict_.spared.merge(testbed_.awaiting_faults());
+    StepAction& action = verdict_.actions.emplace_back(scenario_.steps[index].action);
+    auto* const fault = std::get_if<fault::Fault>(&action);
+    if (fault != nullptr) {
+      *fault = fault::with_replicas(*fault, std::bind_front(&Player::replica_in, this));
+      lie_counter_.note(*fault);
+      if (std::holds_alternative<fault::Recover>(*fault)) verdict_.spared.merge(testbed_.awaiting_faults());
+    }
     timeline_.steps.push_back(testbed_.now_ms());
     if (progress_) progress_(describe_step(scenario_, index));
+
     const auto* const book = std::get_if<Book>(&action);
-    if (book != nullptr && book->text.empty()) commands_of_steps_[index] = submit(book->client, book->command);
-    else testbed_.apply(action);
+    if (book == nullptr) testbed_.inject(*fault);
+    else if (book->text.empty()) commands_of_steps_[index] = submit(book->client, book->command);
+    else testbed_.submit_text(book->client, book->text);
     moved_ms_ = last_step_ms_ = testbed_.now_ms();
   }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "audit/audit.hpp"
+#include "core/assert.hpp"
 #include "lab/scenario/answers.hpp"
 #include "lab/scenario/scenario.hpp"
 #include "lab/scenario/timeline.hpp"
@@ -48,8 +49,10 @@ class Testbed {
   virtual std::string cluster_file() = 0;
   virtual std::size_t unanswered() = 0;
   virtual std::vector<Wait> waits() = 0;  // of all commands so far, by their numbers
-  // Carries out any action but Book, and returns when it has taken effect. The action names no role.
-  virtual void apply(const StepAction& action) = 0;
+  // Returns when the fault has taken effect. The fault names no role.
+  virtual void inject(const fault::Fault& fault) = 0;
+  // For a Book with a text. Only the simulator runs a service other than the bookings.
+  virtual void submit_text(ClientId, const std::string&) { BW_ASSERT(false); }
   // How often each replica has lied since the start; see adversary::ReplicaFaults::lies().
   virtual std::map<ReplicaId, std::uint64_t> lies() = 0;
   // A count that grows when the replica's strategy acts, and not when a rule does.
@@ -89,14 +92,14 @@ struct Verdict {
   std::vector<std::uint64_t> fired;  // how often each rule fired
   std::uint64_t hostile_frames = 0;  // sent until liveness was judged
   std::size_t steps_done = 0;
-  std::vector<StepAction> actions;             // of the steps that were done, with ids in place of roles
-  std::map<ReplicaId, std::uint64_t> lies;     // how often each Byzantine replica acted
-  std::vector<SetStrategy> idle_strategies;    // those during which their replica never lied
-  std::set<ReplicaId> spared;                  // a fault that should have ended their process never struck
-  std::map<std::size_t, std::string> answers;  // in words, by the index of each `book` step that happened
-  std::vector<SubmittedCommand> commands;      // of the load and the steps, in order; the last may only test liveness
-  std::vector<ToldTwice> told_twice;           // its buyers refer to `commands`
-  std::string cluster_file;                    // see Testbed
+  std::vector<StepAction> actions;                  // of the steps that were done, with ids in place of roles
+  std::map<ReplicaId, std::uint64_t> lies;          // how often each Byzantine replica acted
+  std::vector<fault::SetStrategy> idle_strategies;  // those during which their replica never lied
+  std::set<ReplicaId> spared;                       // a fault that should have ended their process never struck
+  std::map<std::size_t, std::string> answers;       // in words, by the index of each `book` step that happened
+  std::vector<SubmittedCommand> commands;  // of the load and the steps, in order; the last may only test liveness
+  std::vector<ToldTwice> told_twice;       // its buyers refer to `commands`
+  std::string cluster_file;                // see Testbed
   audit::Report audit;
   std::optional<Testbed::Violation> violation;
   std::vector<std::string> failures;

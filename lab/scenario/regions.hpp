@@ -2,14 +2,9 @@
 #pragma once
 
 #include "lab/csv/csv_file.hpp"
+#include "lab/injection/link_state.hpp"
 
 namespace breakwater::scenario {
-
-// One-way delays in milliseconds. A replica's index is its place among the group's ids.
-struct Delays {
-  std::vector<std::vector<double>> between;  // [sender][receiver]; zero from a replica to itself
-  std::vector<double> client;                // in each direction
-};
 
 // Where the replicas and the clients are. Several may share a region.
 struct Regions {

@@ -6,13 +6,13 @@
 #include <variant>
 
 #include "breakwater/booking.hpp"
+#include "lab/fault/fault.hpp"
 #include "lab/lab_descriptor.hpp"
 #include "lab/scenario/regions.hpp"
-#include "lab/sim/cluster/options.hpp"
-#include "lab/sim/plan/faults.hpp"
-#include "net/codec/client.hpp"
 
 namespace breakwater::scenario {
+
+using fault::Target;
 
 // When a step happens. Steps happen in the order of the file, so a step also waits for the one before it.
 struct Trigger {
@@ -26,81 +26,29 @@ struct Trigger {
   std::uint64_t value = 0;
 };
 
-// In place of an id, a step may name a replica by its role: the one that leads, the next in line, or the last in line.
-// The first such step binds all three, and they keep their replicas for the rest of the run.
-inline constexpr ReplicaId kPrimary{UINT32_MAX - 3}, kSuccessor{UINT32_MAX - 2}, kBackup{UINT32_MAX - 1};
-inline bool is_role(ReplicaId id) { return id >= kPrimary && id <= kBackup; }
-inline constexpr ReplicaId kAllClients{UINT32_MAX};  // as an end of a link
-
-// The process dies at once.
-struct Crash {
-  ReplicaId replica;
-};
-// The process starts again; if it runs, it dies first. With amnesia, a Byzantine replica keeps only its key.
-struct Restart {
-  ReplicaId replica;
-  bool amnesia = false;
-};
-// Replicas hear only their own group; one that is in no group is alone. If a replica with a Twin is listed twice, the
-// second mention is the twin; if once, both are in that group. This replaces an earlier partition.
-struct Partition {
-  std::vector<std::vector<ReplicaId>> groups;
-  std::map<ClientId, std::uint32_t> clients = {};  // each of these reaches only the group with that index
-
-  // Two processes hear each other if they get the same number.
-  std::uint32_t side_of(ReplicaId id, bool is_twin) const {
-    std::optional<std::uint32_t> side;
-    for (std::uint32_t group = 0; group < groups.size(); ++group) {
-      if (std::ranges::count(groups[group], id) > 0 && (is_twin || !side)) side = group;
-    }
-    return side.value_or(static_cast<std::uint32_t>(groups.size()) + id.value);
-  }
-};
-// Gives a fault to both directions of each link between the two sides, on top of the scenario's Network.
-struct SetLinks {
-  std::set<ReplicaId> one;    // if empty, all links get the fault, those of the clients too
-  std::set<ReplicaId> other;  // if empty, all replicas that are not in `one`
-  LinkFault fault;
-
-  // Either end may be kAllClients.
-  bool covers(ReplicaId a, ReplicaId b) const {
-    const auto is_other = [&](ReplicaId id) {
-      return other.empty() ? id != kAllClients && !one.contains(id) : other.contains(id);
-    };
-    return one.empty() || (one.contains(a) && is_other(b)) || (one.contains(b) && is_other(a));
-  }
-};
-// Ends the partition, and all other faults of links.
-struct Heal {};
-// A Byzantine replica plays this strategy from now on, as --byzantine takes it. "none" ends it.
-struct SetStrategy {
-  ReplicaId replica;
-  std::string name;
-
-  std::string text() const { return name == "none" ? "" : name; }  // empty if the strategy ends
-};
-// A second process starts with the key of a Byzantine replica and a copy of its store.
-struct Twin {
-  ReplicaId replica;
-};
 // A client sends a command. The run does not wait for the answer. Client 0 is the operator.
 struct Book {
   ClientId client;
   booking::Command command;
   std::string text = {};  // replaces `command` for a simulated service other than the bookings; not in files
 };
-// Every replica that is down restarts, the network heals, and all other faults end. Strategies stay.
-struct Recover {};
-
-// The `at_ms` of a sim::FaultEvent is not used.
-using StepAction =
-    std::variant<Crash, Restart, Partition, Heal, SetStrategy, Twin, Book, Recover, SetLinks, sim::FaultEvent>;
+using StepAction = std::variant<fault::Fault, Book>;
 
 struct Step {
   Trigger when;
   StepAction action;
+
+  // Both return null if the step is something else.
+  const fault::Fault* fault() const { return std::get_if<fault::Fault>(&action); }
+  template <class F>
+  const F* as() const {
+    return std::get_if<F>(fault());
+  }
 };
 
+inline Step at_ms(std::uint64_t ms, StepAction action) { return {{Trigger::Kind::at_ms, ms}, std::move(action)}; }
+// Steps with equal values keep their order.
+std::vector<Step> sorted_by_trigger(std::vector<Step> steps);
 inline bool is_book(const Step& step) { return std::holds_alternative<Book>(step.action); }
 // If a scenario has more `book` steps than this, its description only counts them.
 inline constexpr std::ptrdiff_t kListedBooks = 20;
@@ -132,6 +80,10 @@ struct Network {
   std::uint32_t round_trip_ms = 0, loss_ppm = 0;  // on every link, those of the clients too
   std::optional<Regions> regions = {};            // with a region for each replica
   bool is_local() const { return round_trip_ms == 0 && loss_ppm == 0 && !regions; }
+  void give_to(LinkState& links) const {
+    links.set_usual({.delay_ms = round_trip_ms / 2, .loss_ppm = loss_ppm},
+                    regions ? std::optional(regions->delays()) : std::nullopt);
+  }
 };
 
 // The load with which `bench` plays a scenario. `scenario run` sends its own load, and takes only the duration.
@@ -170,6 +122,8 @@ struct Scenario {
   std::optional<Lesson> lesson;  // to_toml() leaves it out
 };
 
+// What the faults of a scenario know of its group.
+fault::Group group_of(const Scenario& scenario, Target target = Target::simulator);
 // Returns `protocol` with the scenario's settings, and with the options of [simulator] that real processes have too.
 ProtocolSettings with_settings(ProtocolSettings protocol, const Scenario& scenario);
 // Returns the scenario's options, with its settings in the simulator's terms.

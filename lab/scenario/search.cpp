@@ -7,7 +7,7 @@
 #include "core/random.hpp"
 #include "lab/scenario/shrink.hpp"
 #include "lab/scenario/simulate.hpp"
-#include "lab/sim/workers.hpp"
+#include "lab/scenario/workers.hpp"
 
 namespace breakwater::scenario {
 
@@ -63,11 +63,11 @@ std::expected<Search, std::string> search(std::string_view engine, const std::st
       if (try_candidate(candidate, best.harm) != Harm::none) outcome.violation.emplace();
       return outcome;
     };
-    const auto round = sim::run_seeds(best.candidates + 1, best.candidates + kCandidatesPerRound, try_in_worker,
-                                      std::max(1u, std::thread::hardware_concurrency()), false, [](const auto&) {});
+    const auto round = run_seeds(best.candidates + 1, best.candidates + kCandidatesPerRound, try_in_worker,
+                                 std::max(1u, std::thread::hardware_concurrency()), false, [](const auto&) {});
     if (!round) return std::unexpected(round.error());
     best.candidates += kCandidatesPerRound;
-    for (const sim::FailedSeed& failed : round->failures) {
+    for (const FailedSeed& failed : round->failures) {
       if (failed.property == "crash") {
         ++best.aborted;
         continue;

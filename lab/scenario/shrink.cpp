@@ -7,9 +7,10 @@
 #include <algorithm>
 #include <system_error>
 
+#include "lab/fault/group_model.hpp"
 #include "lab/scenario/file.hpp"
 #include "lab/scenario/simulate.hpp"
-#include "lab/sim/workers.hpp"
+#include "lab/scenario/workers.hpp"
 
 namespace breakwater::scenario {
 
@@ -31,7 +32,7 @@ std::string failure_of(const Scenario& scenario) {
 
 // Like failure_of(), but in a child process, so that a failed assertion in one run does not end the search.
 std::string failure_in_child(const Scenario& scenario) {
-  const auto ran = sim::run_in_child([&] {
+  const auto ran = run_in_child([&] {
     silence_aborts();
     std::string failure = failure_of(scenario);
     if (!failure.empty() && !scenario.mutant.empty() && failure_of(without_mutant(scenario)).empty())
@@ -42,17 +43,17 @@ std::string failure_in_child(const Scenario& scenario) {
   return ran->value_or(std::string(kAborts));
 }
 
-// Returns the faults that no later step repairs: the ids of crashed replicas, -1 for a partition, -2 for no Recover.
+// Returns the faults that no later step repairs: the ids of crashed replicas, -1 for links, and -2 for no Recover.
 std::set<std::int64_t> lasting_faults(const Scenario& scenario) {
-  constexpr std::int64_t kPartition = -1, kNoRecovery = -2;
+  constexpr std::int64_t kOfLinks = -1, kNoRecovery = -2;
   std::set<std::int64_t> faults = {kNoRecovery};
+  fault::GroupModel group(scenario.options.descriptor().quorums(scenario.options.replicas).ids());
   for (const Step& step : scenario.steps) {
-    if (const auto* const crash = std::get_if<Crash>(&step.action)) faults.insert(crash->replica.value);
-    else if (const auto* const restart = std::get_if<Restart>(&step.action)) faults.erase(restart->replica.value);
-    else if (std::holds_alternative<Partition>(step.action)) faults.insert(kPartition);
-    else if (std::holds_alternative<Heal>(step.action)) faults.erase(kPartition);
-    else if (std::holds_alternative<Recover>(step.action)) faults.clear();
+    if (step.fault() != nullptr) group.apply(*step.fault());
+    if (step.as<fault::Recover>() != nullptr) faults.clear();
   }
+  for (const ReplicaId id : group.down) faults.insert(id.value);
+  if (group.links.has_faults()) faults.insert(kOfLinks);
   return faults;
 }
 

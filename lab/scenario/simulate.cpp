@@ -5,7 +5,6 @@
 
 #include "crypto/receipt.hpp"
 #include "lab/adversary/client_names.hpp"
-#include "lab/scenario/link_table.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/sales_watch.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
@@ -21,15 +20,10 @@ constexpr std::uint64_t kEvidenceMs = 2000;  // before the audit, replicas get t
 std::size_t lying_roles(const Scenario& scenario) {
   std::set<ReplicaId> roles;
   for (const Step& step : scenario.steps) {
-    const auto* const strategy = std::get_if<SetStrategy>(&step.action);
-    if (strategy != nullptr && is_role(strategy->replica)) roles.insert(strategy->replica);
+    const auto* const strategy = step.as<fault::SetStrategy>();
+    if (strategy != nullptr && fault::is_role(strategy->replica)) roles.insert(strategy->replica);
   }
   return roles.size();
-}
-
-bool has_too_many_liars(const Scenario& scenario, const sim::ClusterOptions& options) {
-  return exceeds_fault_bound(options) ||
-         (options.any_may_lie && options.byzantine.size() + lying_roles(scenario) > options.max_byzantine());
 }
 
 // Returns the cluster's options, including the strategies and twins of steps that come before everything else.
@@ -38,18 +32,15 @@ sim::ClusterOptions world_options(const Scenario& scenario) {
   options.any_may_lie = lying_roles(scenario) > 0;
   for (const ReplicaId id : scenario.byzantine) options.byzantine.try_emplace(id.value);
   for (const Step& step : scenario.steps) {
-    const auto* const strategy = std::get_if<SetStrategy>(&step.action);
-    const auto* const twin = std::get_if<Twin>(&step.action);
+    const auto* const strategy = step.as<fault::SetStrategy>();
+    const auto* const twin = step.as<fault::Twin>();
     if (step.when.value > 0 || (strategy == nullptr && twin == nullptr)) break;
-    if (strategy != nullptr && is_role(strategy->replica)) break;
+    if (strategy != nullptr && fault::is_role(strategy->replica)) break;
     if (twin != nullptr) options.twins.insert(twin->replica.value);
     else options.byzantine[strategy->replica.value] = strategy->text();
   }
   return options;
 }
-
-// Whether the mutant removes a rule of the protocol. The oracles check all rules, so they would raise false alarms.
-bool has_removed_rule(const Scenario& scenario) { return find_mutant(scenario.mutant).value().is_protocol_rule; }
 
 bool is_about_safety(std::string_view property) {
   constexpr std::string_view kOthers[] = {"liveness",      "bounded-wait",          "bounded-memory",
@@ -92,21 +83,15 @@ std::string simulated_cluster_file(const sim::Group& group) {
 
 class SimulatedTestbed : public Testbed {
  public:
-  SimulatedTestbed(const Scenario& scenario, const sim::ClusterOptions& options,
-                   const std::function<void(sim::Cluster&)>& prepare)
-      : is_judged_at_end_((has_too_many_liars(scenario, options) || has_removed_rule(scenario)) &&
-                          !options.always_checks_properties),
-        checks_recovery_(!is_judged_at_end_ || has_too_many_liars(scenario, options)),
-        outlasts_violation_(!scenario.mutant.empty() && !options.always_checks_properties),
-        run_(options, is_judged_at_end_, prepare),
-        world_(run_.world()),
-        links_(SimulatedTestbed::members(), scenario.network) {
-    if (!scenario.network.is_local()) give_link_faults();
+  SimulatedTestbed(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare)
+      : judging_(judging_of(scenario)), run_(world_options(scenario), is_judged_at_end(), prepare) {
+    scenario.network.give_to(world_.network().links().state);
+    world_.faults().give_link_settings();
     const auto is_timed = [](const Step& step) { return step.when.kind == Trigger::Kind::at_ms; };
     if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::kTickMs;
     world_.faults().set_rules(scenario.rules);
     for (std::uint32_t host = 0; host < world_.host_count(); ++host) campaign_if_first(host);
-    if (!options.late_clients) connect_clients(scenario);
+    if (!scenario.options.late_clients) connect_clients(scenario);
   }
 
   std::uint64_t now_ms() const override { return world_.now_ms(); }
@@ -158,9 +143,16 @@ class SimulatedTestbed : public Testbed {
     }
     return all;
   }
-  void apply(const StepAction& action) override {
-    if (!std::holds_alternative<Book>(action)) has_recovered_ = std::holds_alternative<Recover>(action);
-    std::visit([this](const auto& each) { carry_out(each); }, action);
+  void inject(const fault::Fault& fault) override {
+    has_recovered_ = std::holds_alternative<fault::Recover>(fault);
+    if (has_recovered_) return run_.end_faults();
+
+    const std::uint32_t next_host = world_.host_count();
+    fault::inject(world_, fault);
+    if (next_host < world_.host_count()) campaign_if_first(next_host);
+  }
+  void submit_text(ClientId client, const std::string& text) override {
+    world_.clients().submit_text(client.value, text);
   }
   std::map<ReplicaId, std::uint64_t> lies() override {
     std::map<ReplicaId, std::uint64_t> counts;
@@ -175,7 +167,7 @@ class SimulatedTestbed : public Testbed {
     std::set<ReplicaId> ids;
     for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
       const sim::HostCondition& condition = world_.host(host).condition();
-      if (world_.host(host).is_up() && !condition.is_dying && (condition.sends_left || condition.commits_left))
+      if (world_.host(host).is_up() && !condition.is_dying && condition.awaits_end_of_process())
         ids.insert(world_.host(host).id());
     }
     return ids;
@@ -188,7 +180,7 @@ class SimulatedTestbed : public Testbed {
   }
   std::uint64_t hostile_frames() override {
     sim::FaultCounts counts = world_.faults().counts();
-    return counts["hostile-frame"] + counts["flood"];
+    return counts[std::string(fault::HostileFrames::kKind.counter)] + counts[std::string(fault::Flood::kKind.counter)];
   }
 
   std::optional<std::string> check_liveness(const std::function<void()>& observe) override {
@@ -198,7 +190,7 @@ class SimulatedTestbed : public Testbed {
       observe();
     };
     if (!trace_hash_) {
-      if (has_recovered_ && checks_recovery_) run_.check_recovery();
+      if (has_recovered_ && judging_ != Judging::without_a_rule) run_.check_recovery();
       trace_hash_ = world_.network().trace_hash();
     }
     std::optional<std::string> missing = run_.await_answers();
@@ -216,7 +208,7 @@ class SimulatedTestbed : public Testbed {
   std::optional<Violation> violation(const audit::Report& report) override {
     if (const auto& found = run_.violation())
       return {{found->property, found->detail, is_about_safety(found->property)}};
-    if (!is_judged_at_end_) return std::nullopt;
+    if (!is_judged_at_end()) return std::nullopt;
     if (const auto answer = answer_without_log()) return {{std::string(kAnswerWithoutLog), *answer}};
     if (!report.violated() && has_forked())
       return {{"agreement", "correct replicas decided or executed a slot in different ways"}};
@@ -225,7 +217,7 @@ class SimulatedTestbed : public Testbed {
 
   // Reports a wrong audit as a failure, because the audit must be right even with too many Byzantine replicas.
   std::vector<std::string> failures() override {
-    if (!is_judged_at_end_ || !run_.violation() || run_.violation()->property != "proofs") return {};
+    if (!is_judged_at_end() || !run_.violation() || run_.violation()->property != "proofs") return {};
     return {"the audit is wrong: " + run_.violation()->detail};
   }
 
@@ -240,11 +232,19 @@ class SimulatedTestbed : public Testbed {
   bool has_forked() const { return run_.oracles().violated_properties().contains("agreement"); }
   bool has_ended() const { return run_.violation() || has_forked(); }
 
+  const Judging judging_;
+  sim::Run run_;
+  sim::Cluster& world_ = run_.world();
+
  private:
+  bool is_judged_at_end() const {
+    return judging_ == Judging::beyond_fault_bound || judging_ == Judging::without_a_rule;
+  }
+
   // After a violation, runs on only for one more view for each replica: a broken group may race through thousands.
   bool run_until(std::uint64_t ms) {
     if (run_.advance(ms)) return true;
-    if (!outlasts_violation_) return false;
+    if (judging_ != Judging::past_a_violation) return false;
     if (!last_view_) last_view_ = SimulatedTestbed::view().plus(world_.options().replicas);
     while (now_ms() < ms && view() <= *last_view_) world_.run_for(std::min(sim::kTickMs, ms - now_ms()));
     return view_ <= *last_view_;
@@ -291,65 +291,6 @@ class SimulatedTestbed : public Testbed {
     return !has_lied || options.byzantine.size() == options.hosts();
   }
 
-  void carry_out(const Crash& step) { world_.faults().apply({now_ms(), sim::FaultKind::crash, step.replica.value}); }
-  void carry_out(const Restart& step) {
-    if (world_.host(step.replica.value).is_up()) world_.host(step.replica.value).crash();
-    if (step.amnesia) world_.faults().restart_with_amnesia(step.replica.value);
-    else world_.host(step.replica.value).revive();
-  }
-  void carry_out(const Partition& step) {
-    std::vector<std::uint32_t> sides;
-    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
-      const ReplicaId id = world_.host(host).id();
-      sides.push_back(step.side_of(id, host != id.value));
-    }
-    world_.faults().set_sides(sides);
-    links_.apply(step);
-    if (has_link_faults_ || !step.clients.empty()) give_link_faults();
-  }
-  void carry_out(const SetLinks& step) {
-    links_.apply(step);
-    give_link_faults();
-  }
-  void carry_out(const Heal&) {
-    world_.faults().apply({now_ms(), sim::FaultKind::heal});
-    heal_link_faults();
-  }
-  void carry_out(const SetStrategy& step) { world_.faults().set_strategy(step.replica.value, step.text()); }
-  void carry_out(const Twin& step) {
-    const std::uint32_t host = world_.host_count();
-    world_.faults().start_twin(step.replica.value);
-    if (host < world_.host_count()) campaign_if_first(host);
-    if (has_link_faults_) give_link_faults();
-  }
-  void carry_out(const Book& step) { world_.clients().submit_text(step.client.value, step.text); }
-  void carry_out(const Recover&) {
-    run_.end_faults();
-    heal_link_faults();
-  }
-  void carry_out(sim::FaultEvent fault) {
-    fault.at_ms = now_ms();
-    world_.faults().apply(fault);
-  }
-
-  // The simulated network cuts the links between replicas itself. The replicas play all else that `links_` has.
-  void give_link_faults() {
-    has_link_faults_ = true;
-    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
-      const ReplicaId id = world_.host(host).id();
-      world_.host(host).set_link_faults(links_.faults_of({id, host != id.value}));
-    }
-  }
-  void heal_link_faults() {
-    links_.apply(Heal{});
-    if (has_link_faults_) give_link_faults();
-  }
-
-  const bool is_judged_at_end_, checks_recovery_, outlasts_violation_;
-  sim::Run run_;
-  sim::Cluster& world_;
-  LinkTable links_;
-  bool has_link_faults_ = false;
   std::set<ReplicaId> suspects_;
   std::vector<std::size_t> bookings_;  // the submissions that are booking commands
   std::uint64_t stride_ms_ = 1;        // the most time that one advance() covers
@@ -364,7 +305,7 @@ class SimulatedTestbed : public Testbed {
 class PreviewTestbed final : public SimulatedTestbed {
  public:
   PreviewTestbed(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare, std::uint64_t limit_ms)
-      : SimulatedTestbed(scenario, world_options(scenario), prepare), limit_ms_(limit_ms) {}
+      : SimulatedTestbed(scenario, prepare), limit_ms_(limit_ms) {}
 
   bool advance(std::uint64_t until_ms) override { return now_ms() < limit_ms_ && SimulatedTestbed::advance(until_ms); }
   ViewNumber view() override { return now_ms() % sim::kTickMs == 0 ? seen_ = SimulatedTestbed::view() : seen_; }
@@ -381,17 +322,47 @@ class PreviewTestbed final : public SimulatedTestbed {
   ViewNumber seen_;  // cached at each tick, because asking each millisecond is expensive
 };
 
+// Leaves out all that only a Verdict needs: the progress between the steps, the last command, and the last audit.
+class OracleTestbed final : public SimulatedTestbed {
+ public:
+  using SimulatedTestbed::SimulatedTestbed;
+
+  bool has_load() const override { return true; }
+  bool advance(std::uint64_t until_ms) override { return run_.advance(until_ms); }
+  std::optional<std::string> check_liveness(const std::function<void()>&) override {
+    run_.check_recovery();
+    return std::nullopt;
+  }
+  audit::Report audit() override { return {}; }
+  std::optional<Violation> violation(const audit::Report&) override { return std::nullopt; }
+};
+
 }  // namespace
 
-bool exceeds_fault_bound(const sim::ClusterOptions& options) {
+bool exceeds_fault_bound(const Scenario& scenario) {
+  const sim::ClusterOptions options = world_options(scenario);
   const auto is_founder = [&](ReplicaId id) { return id.value < options.replicas; };
-  return std::ranges::count_if(options.byzantine_ids(), is_founder) > options.max_byzantine();
+  return std::ranges::count_if(options.byzantine_ids(), is_founder) > options.max_byzantine() ||
+         (options.any_may_lie && options.byzantine.size() + lying_roles(scenario) > options.max_byzantine());
+}
+
+Judging judging_of(const Scenario& scenario) {
+  if (scenario.options.always_checks_properties) return Judging::by_oracles;
+  if (exceeds_fault_bound(scenario)) return Judging::beyond_fault_bound;
+  if (scenario.mutant.empty()) return Judging::by_oracles;
+  return find_mutant(scenario.mutant).value().is_protocol_rule ? Judging::without_a_rule : Judging::past_a_violation;
+}
+
+sim::RunResult run_under_oracles(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare) {
+  OracleTestbed testbed(scenario, prepare);
+  play(scenario, testbed);
+  return testbed.outcome();
 }
 
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare,
                     const std::function<void(const std::string&)>& progress) {
   switch_mutant(scenario.mutant);
-  SimulatedTestbed testbed(scenario, world_options(scenario), prepare);
+  SimulatedTestbed testbed(scenario, prepare);
   Verdict verdict = play(scenario, testbed, progress);
   return {std::move(verdict), testbed.outcome()};
 }

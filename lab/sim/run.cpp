@@ -6,7 +6,7 @@
 
 #include "lab/sim/oracles/audit_oracle.hpp"
 #include "lab/sim/oracles/reconfig_oracles.hpp"
-#include "lab/sim/plan/plan_changes.hpp"
+#include "lab/sim/reconfiguration_schedule.hpp"
 #include "net/transport/link_watch.hpp"
 #include "sdk/client/retransmission_timer.hpp"
 
@@ -83,7 +83,7 @@ bool Run::advance_until(const std::function<bool()>& holds, std::uint64_t limit_
 
 void Run::end_faults() {
   check_stores();
-  if (!found_) world_.faults().end();
+  if (!found_) world_.faults().recover();
 }
 
 void Run::check_recovery() {
@@ -134,7 +134,7 @@ void Run::check_progress_under_attack() {
   const SequenceNumber reached = executed_by_members().second;
   if (!advance_until([&] { return executed_by_members().first >= reached; }, liveness_timeout_ms()) && !found_)
     found_ = Violation{"bounded-wait", "a correct replica stays behind while the liars go on\n" + describe_replicas()};
-  world_.faults().end_streams();
+  world_.faults().attacker().end_streams();
 }
 
 // Returns the least and the most that the correct members have executed.
@@ -160,7 +160,7 @@ void Run::check_former_byzantine() {
     missing = await_answers();
   }
   if (missing && !found_ && !audit().violated()) found_ = Violation{"liveness", "the lies have ended, but " + *missing};
-  world_.faults().end();
+  world_.faults().recover();
 }
 
 // Checks that the healed group can still be reconfigured, so that no change has left it in a dead end.
@@ -182,7 +182,7 @@ void Run::check_liveness() {
   if (!advance_until([&] { return world_.group_changes().are_done(); }, kLastAttempts * limit_ms) && !found_)
     found_ = Violation{"liveness", "an operator still waits\n" + describe_replicas()};
   if (const auto missing = await_answers(); missing && !found_) found_ = Violation{"liveness", *missing};
-  const bool is_under_attack = world_.faults().has_streams() || !world_.options().byzantine_ids().empty();
+  const bool is_under_attack = world_.faults().attacker().has_streams() || !world_.options().byzantine_ids().empty();
   if (!found_ && is_under_attack) check_progress_under_attack();
   const std::uint64_t end = world_.now_ms() + limit_ms;
   while (!converged() && world_.now_ms() < end && advance(world_.now_ms() + 10 * kTickMs)) {
@@ -238,24 +238,6 @@ std::string Run::describe_replicas() {
                        s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for);
   }
   return out;
-}
-
-RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare) {
-  Run running(plan.options, plan.is_beyond_budget, prepare);
-  Cluster& world = running.world();
-  for (const auto& [at_ms, event] : timeline(plan)) {
-    if (!running.advance(at_ms)) break;
-    const auto* const command = std::get_if<PlannedCommand>(&event);
-    if (const auto* lie = std::get_if<PlannedStrategy>(&event))
-      world.faults().set_strategy(lie->replica, lie->strategy);
-    else if (command == nullptr) world.faults().apply(std::get<FaultEvent>(event));
-    else if (command->text.empty()) world.clients().submit(command->client, command->command);
-    else world.clients().submit_text(command->client, command->text);
-  }
-  running.advance(plan.faults_end_ms);
-  running.end_faults();
-  running.check_recovery();
-  return running.outcome();
 }
 
 }  // namespace breakwater::sim

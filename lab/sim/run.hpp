@@ -1,10 +1,10 @@
-// Runs a plan in the simulator. Checks safety during the faults, and then the liveness of the remaining replicas.
+// One run of the simulator. Checks safety during the faults, and then the liveness of the remaining replicas.
 #pragma once
 
 #include "audit/audit.hpp"
 #include "crypto/memoization.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "lab/sim/oracles/oracles.hpp"
-#include "lab/sim/plan/plan.hpp"
 
 namespace breakwater::sim {
 
@@ -18,7 +18,7 @@ struct RunResult {
   std::uint64_t trace_hash = 0;
 };
 
-// A simulated cluster with its oracles, for plans and scenarios. Time stops at the first violation. One thread.
+// A simulated cluster with its oracles. Time stops at the first violation. One thread.
 class Run {
  public:
   // `prepare` is called before time begins, to attach a trace. `is_beyond_budget` means more than f Byzantine replicas.
@@ -60,7 +60,5 @@ class Run {
   std::unique_ptr<Oracles> oracles_;
   std::optional<Violation> found_;
 };
-
-RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
 
 }  // namespace breakwater::sim

@@ -3,9 +3,9 @@
 
 #include <filesystem>
 
-#include "lab/pages/report.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "lab/trace/delivery_tracer.hpp"
+#include "lab/trace/recorded_run.hpp"
 #include "node/events/tracer.hpp"
 
 namespace breakwater::scenario {

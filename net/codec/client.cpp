@@ -106,14 +106,8 @@ std::expected<ClientFrame, RejectReason> read(const wire::client::SetFaults& in)
     if (twin.peer() >= kFirstTwin.value || twin.port() == 0) return std::unexpected(RejectReason::malformed);
     faults.twins[ReplicaId(twin.peer())] = twin.port();
   }
-
-  if (wire::size_of(in.host()) > kMaxHostFaults) return std::unexpected(RejectReason::oversized);
-  if (in.host() != nullptr) faults.host.emplace();
-  for (std::size_t i = 0; i < wire::size_of(in.host()); ++i) {
-    const wire::client::HostFault fault = wire::element(*in.host(), i);
-    if (fault.kind() > UINT8_MAX) return std::unexpected(RejectReason::malformed);
-    faults.host->push_back({static_cast<std::uint8_t>(fault.kind()), fault.value()});
-  }
+  if (wire::size_of(in.reserved()) > 0) return std::unexpected(RejectReason::malformed);
+  if (in.host() != nullptr) faults.host = in.host()->str();
   return faults;
 }
 
@@ -152,17 +146,15 @@ Bytes encode_frame(const SetLinkFaults& faults) {
 
 Bytes encode_frame(const SetFaults& faults) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  flatbuffers::Offset<flatbuffers::String> strategy, scenario;
+  flatbuffers::Offset<flatbuffers::String> strategy, scenario, host;
   if (faults.strategy) strategy = builder.CreateString(*faults.strategy);
   if (faults.scenario) scenario = builder.CreateString(*faults.scenario);
+  if (faults.host) host = builder.CreateString(*faults.host);
   std::vector<wire::client::Twin> twins;
   twins.reserve(faults.twins.size());
   for (const auto& [peer, port] : faults.twins) twins.emplace_back(static_cast<std::uint16_t>(peer.value), port);
   const auto twins_at = builder.CreateVectorOfStructs(twins);
-  std::vector<wire::client::HostFault> host;
-  for (const auto& [kind, value] : faults.host.value_or(std::vector<HostFault>())) host.emplace_back(kind, value);
-  const auto host_at = faults.host ? builder.CreateVectorOfStructs(host) : 0;
-  return seal(builder, wire::client::CreateSetFaults(builder, strategy, scenario, twins_at, host_at));
+  return seal(builder, wire::client::CreateSetFaults(builder, strategy, scenario, twins_at, 0, host));
 }
 
 Bytes encode_frame(const Reply& reply) {

@@ -42,13 +42,6 @@ struct SetLinkFaults {
   std::optional<LinkFault> clients = {};  // on the links to clients; affects only requests, hints and replies
   std::set<ClientId> cut_clients = {};    // only with `clients`: the links to these are cut instead
 };
-// A fault of a replica's clock, disk or process. `kind` is a sim::FaultKind, which also says what `value` means.
-struct HostFault {
-  std::uint8_t kind = 0;
-  std::uint64_t value = 0;
-  bool operator==(const HostFault&) const = default;
-};
-inline constexpr std::size_t kMaxHostFaults = 4096;
 
 // Fault injection, by an operator only: how the replica misbehaves from now on. An absent field changes nothing.
 struct SetFaults {
@@ -56,8 +49,9 @@ struct SetFaults {
   std::optional<std::string> scenario = {};  // a scenario's TOML text, whose rules then apply; empty: no rules
   // For each peer that runs as twins (two processes with one key): the second one's port. Both get the same frames.
   std::map<ReplicaId, std::uint16_t> twins = {};
-  // All faults of its host so far, oldest first, so that a repeated frame changes nothing. Empty: they all end.
-  std::optional<std::vector<HostFault>> host = {};
+  // All faults of its host so far, as the steps of a scenario. So a repeated frame changes nothing. Empty: they all
+  // end.
+  std::optional<std::string> host = {};
   bool operator==(const SetFaults&) const = default;
 };
 // In SetLinkFaults, the link to the second twin of a peer has this id plus the peer's id.

@@ -12,8 +12,6 @@
 namespace breakwater::bench::regions_test {
 namespace {
 
-using scenario::Delays;
-
 // The replicas and the client lie on a line, and a message takes a millisecond for each unit of distance.
 Delays on_a_line(const std::vector<double>& replicas, double client) {
   Delays delays;

@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "lab/sim/plan/plan.hpp"
+#include "lab/scenario/draw/draw.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample_commands.hpp"
 
@@ -56,12 +56,14 @@ BOOST_AUTO_TEST_CASE(the_simulator_sends_each_kind) {
   // Each world begins with `open`. The other two only read, and control_plane_test.cpp covers them.
   std::set<std::uint8_t> planned = {Open::kKind.number, ShowShard::kKind.number, ShowEpoch::kKind.number};
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    for (const sim::PlannedCommand& c : sim::make_plan(seed, {}).commands)
-      planned.insert(describe_kind(c.command).number);
+    for (const scenario::Step& step : scenario::draw_scenario(seed, {}).steps) {
+      if (const auto* book = std::get_if<scenario::Book>(&step.action))
+        planned.insert(describe_kind(book->command).number);
+    }
   }
   for (const Command& command : sample_commands()) {
     BOOST_TEST(planned.contains(describe_kind(command).number),
-               "lab/sim/plan/plan.cpp never sends " << kind_of(command));
+               "lab/scenario/draw/commands.cpp never sends " << kind_of(command));
   }
 }
 

@@ -5,7 +5,7 @@
 #include "audit/models/permissions.hpp"
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
-#include "lab/sim/plan/plan.hpp"
+#include "lab/scenario/draw/draw.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
@@ -125,8 +125,8 @@ BOOST_AUTO_TEST_CASE(the_model_objects_when_a_waiter_is_served_out_of_turn) {
 BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     BOOST_TEST_INFO_SCOPE("seed " << seed);
-    sim::Plan plan = sim::make_plan(seed, {.commands = 300, .profile = sim::Profile::calm, .byzantine = {}});
-    sim::plan_site(plan);
+    const scenario::Scenario drawn =
+        scenario::draw_scenario(seed, {.commands = 300, .profile = scenario::Profile::calm, .has_site_commands = true});
     Site site;
     std::map<audit::SuiteId, BookingId> modelled;
     site.occupancy.on_change = [&](const audit::SuiteId& suite, const BookingId& id, bool gets) {
@@ -134,10 +134,13 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
       else modelled.erase(suite);
     };
 
-    for (const sim::PlannedCommand& planned : plan.commands) {
-      site.now = AgreedTime(1000 * planned.at_ms);
-      site.execute(planned.command, planned.client);
-      if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
+    for (const scenario::Step& step : drawn.steps) {
+      const auto* const book = std::get_if<scenario::Book>(&step.action);
+      if (book == nullptr) continue;
+      const std::uint64_t ms = step.when.value;
+      site.now = AgreedTime(1000 * ms);
+      site.execute(book->command, book->client.value);
+      if (ms % 8 == 0) site.reload(ms % 16 == 0);
       std::map<audit::SuiteId, BookingId> occupied;
       for (const auto& one : occupied_suites(site.machine)) occupied[{one.voyage, one.suite}] = one.booking;
       BOOST_REQUIRE(occupied == modelled);

@@ -30,7 +30,7 @@ bool scenario_toml(ByteView bytes) {
   }
   for (const adversary::Rule& rule : parsed->rules)
     BW_ASSERT(!scenario::describe(rule, parsed->options.engine).empty());
-  for (const scenario::Step& step : parsed->steps) BW_ASSERT(!scenario::describe(step, *parsed).empty());
+  for (const scenario::Step& step : parsed->steps) BW_ASSERT(!scenario::describe(step.action, *parsed).empty());
   const std::string written = scenario::to_toml(*parsed);
   const auto again = scenario::parse(written, "x.toml", scenario::Target::simulator);
   BW_ASSERT(again ? scenario::to_toml(*again) == written : again.error().contains("split it"));  // quotes add bytes

@@ -10,16 +10,14 @@ from rig import PROGRAM, ROOT, ClusterTest, Gateway, get, run_program, wait_unti
 from rig.refusal import expect_refusal
 
 FIX = "-DBREAKWATER_LAB=ON"
-COMMANDS = re.findall(
-    r'app\s*\.add_subcommand\(\s*"(\w+)"', "".join(f.read_text() for f in sorted(ROOT.glob("cli/lab/*.cpp")))
-)
+COMMANDS = re.findall(r'add_of_lab\("(\w+)"', (ROOT / "cli/app.cpp").read_text())
 
 
 class Program(unittest.TestCase):
     def test_it_has_no_code_of_the_lab(self):
         symbols = subprocess.run(["nm", "--demangle", PROGRAM], capture_output=True, text=True, check=True).stdout
         self.assertIn("breakwater::pbft::", symbols)
-        of_lab = r"breakwater::(?:adversary::|sim::|scenario::|bench::|Faulty|LinkFaults|active_mutant)\w*"
+        of_lab = r"breakwater::(?:adversary::|fault::|sim::|scenario::|bench::|Faulty|LinkFaults|active_mutant)\w*"
         self.assertEqual(set(re.findall(of_lab, symbols)), set())
 
     def test_it_has_no_mutant_and_no_page_of_the_lab(self):

@@ -4,7 +4,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "raft/messages.hpp"
 #include "tests/support/assertions.hpp"
 
@@ -60,11 +61,11 @@ BOOST_AUTO_TEST_CASE(what_makes_no_sense_is_refused_with_the_reason_and_the_name
 
 BOOST_DATA_TEST_CASE(nobody_lies_before_from, boost::unit_test::data::make(raft_strategies()), name) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    sim::PlanOptions options;
+    scenario::DrawOptions options;
     options.engine = "raft";
     options.replicas = 3;
     options.byzantine[0] = name + ":from=1000000";
-    const auto outcome = sim::run(sim::make_plan(seed, options));
+    const auto outcome = scenario::run_under_oracles(scenario::draw_scenario(seed, options));
     if (outcome.violation) BOOST_ERROR(outcome.violation->property << ": " << outcome.violation->detail);
   }
 }
@@ -89,7 +90,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_begins_to_lie_deposes_the_leader) {
   sim::Cluster world(options);
   serve(world, 3);
   const std::uint32_t follower = world.host(0).status().role == ReplicaRole::leader ? 1 : 0;
-  world.faults().set_strategy(follower, "equivocate");
+  world.faults().set_strategy(ReplicaId(follower), "equivocate");
   BOOST_TEST(world.run_until([&] { return world.host(follower).status().role == ReplicaRole::leader; }, 2'000));
 }
 

@@ -38,7 +38,7 @@ const std::vector<Form> kForms = {
      "replicas 0, 1 set 'view' to 0 in every message"},
     {"step = [{after_ms = 5, action = 'crash', replica = [2, 3]}]",
      "[[step]]\nafter_ms = 5\naction = \"crash\"\nreplica = 2\n\n[[step]]\naction = \"crash\"\nreplica = 3\n",
-     "5 ms later, replica 2 crashes"},
+     "at 5 ms, replica 2 crashes"},
     {"step = [{at_slot = 9, action = 'heal'}, {at_slot = 4, action = 'restart', replica = 1, amnesia = true}]",
      "[[step]]\nat_slot = 4\naction = \"restart\"\nreplica = 1\namnesia = true\n\n"
      "[[step]]\nat_slot = 9\naction = \"heal\"\n",
@@ -50,19 +50,19 @@ const std::vector<Form> kForms = {
     {"step = [{at_view = 2, action = 'strategy', replica = 0, name = 'slow:delay_ms=5'}]",
      "[[step]]\nat_view = 2\naction = \"strategy\"\nreplica = 0\nname = \"slow:delay_ms=5\"\n",
      "in view 2, replica 0 plays the strategy slow:delay_ms=5"},
-    {"step = [{action = 'stall', replica = 2}]", "[[step]]\naction = \"stall\"\nreplica = 2\nwhich = \"of-replica\"\n",
-     "then the connections of replica 2 stall, and stay open"},
+    {"step = [{action = 'stall', replica = 2}]", "[[step]]\naction = \"stall\"\nreplica = 2\n",
+     "at the start, the connections of replica 2 stall, and stay open"},
     {"step = [{action = 'stall', which = 'all'}]", "[[step]]\naction = \"stall\"\nwhich = \"all\"\n",
-     "then all connections stall, and stay open"},
+     "at the start, all connections stall, and stay open"},
     {"step = [{action = 'step-clocks', by_ms = -1500}]", "[[step]]\naction = \"step-clocks\"\nby_ms = -1500\n",
-     "then all clocks are off by -1.5 s"},
+     "at the start, all clocks are off by -1.5 s"},
     {"step = [{action = 'book'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-1\"\ncommand = \"reserve --voyage V1 --class S --booking step-1\"\n",
-     "then desk-1 sends: reserve --voyage V1 --class S --booking step-1"},
+     "at the start, desk-1 sends: reserve --voyage V1 --class S --booking step-1"},
     {"step = [{action = 'book', client = 'desk-2', command = 'hold --ttl=5 --suite S12 --booking 8841'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-2\"\n"
      "command = \"hold --voyage V1 --suite S12 --booking 8841 --ttl 5\"\n",
-     "then desk-2 sends: hold --voyage V1 --suite S12 --booking 8841 --ttl 5"},
+     "at the start, desk-2 sends: hold --voyage V1 --suite S12 --booking 8841 --ttl 5"},
 };
 
 }  // namespace
@@ -75,8 +75,7 @@ BOOST_DATA_TEST_CASE(what_a_user_types, boost::unit_test::data::make(kForms), fo
   BOOST_TEST(to_toml(scenario) == written);
   BOOST_TEST(to_toml(parsed(written)) == written);
   const std::string_view engine = scenario.options.engine;
-  BOOST_TEST((scenario.rules.empty() ? describe(scenario.steps[0], scenario) : describe(scenario.rules[0], engine)) ==
-             form.words);
+  BOOST_TEST((scenario.rules.empty() ? describe_step(scenario, 0) : describe(scenario.rules[0], engine)) == form.words);
 }
 
 BOOST_AUTO_TEST_CASE(top_level_and_settings) {

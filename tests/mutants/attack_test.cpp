@@ -1,6 +1,7 @@
 // Directed scenarios for the mutants of budgets and links. Each plays one attack on the real nodes and clients.
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "lab/sim/network/transports.hpp"
 #include "lab/sim/run.hpp"
 #include "net/transport/link_watch.hpp"
@@ -93,9 +94,10 @@ BOOST_AUTO_TEST_CASE(stalled_link_kept) {
   constexpr std::chrono::milliseconds kFirstReplacement =
       LinkWatch::kFirstPingAfter + LinkWatch::kFewestPings * LinkWatch::kPingInterval;
   for (const std::string_view engine : {"pbft", "raft"}) {
-    for (const Stall which : {Stall::between_hosts, Stall::of_clients, Stall::all}) {
+    using enum fault::Stall::Which;
+    for (const auto which : {between_replicas, of_clients, all}) {
       Group group(group_of(engine));
-      group.world().faults().apply({0, FaultKind::stall, 0, 0, std::to_underlying(which)});
+      fault::inject(group.world(), fault::Stall{which});
       group.books_within(2 * kFirstReplacement.count());
       BOOST_TEST(group.count("frame-stalled") > 0u);
     }
@@ -139,7 +141,7 @@ BOOST_AUTO_TEST_CASE(a_learner_has_a_budget) {
 BOOST_AUTO_TEST_CASE(links_that_answer_are_kept) {
   Group group(group_of("pbft"));
   group.advance(30'000);
-  for (std::uint32_t id = 0; id < 4; ++id) group.world().faults().apply({0, FaultKind::pause, id, 0, 2500});
+  for (std::uint32_t id = 0; id < 4; ++id) fault::inject(group.world(), fault::Pause{ReplicaId(id), 2500});
   group.advance(40'000);
   BOOST_TEST(group.count("link-replaced") == 0u);
 }

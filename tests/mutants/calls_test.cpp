@@ -1,6 +1,7 @@
 // Directed scenarios for mutants of the call table, of tombstones, and of bookings over several voyages.
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
@@ -52,7 +53,7 @@ BOOST_AUTO_TEST_CASE(calls_outside_digest) {
   const sim::Caller& caller = world.faults().call_late(late_reservation());
   world.run_for(500);
   world.pass_checkpoint();
-  world.faults().apply({world.now_ms(), sim::FaultKind::kill_all});
+  fault::inject(world, fault::KillAll{});
   expect(world, caller, CallStatus::repeated, CallStatus::executed);
 }
 

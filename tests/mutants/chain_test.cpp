@@ -1,10 +1,9 @@
 // The directed scenarios for the mutants of configurations.
+#include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/rosters.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::testing::chain_test {
-
-using sim::FaultKind;
 
 // A desk that has been away since the first configuration.
 constexpr std::uint32_t kLateDesk = 9;
@@ -23,7 +22,7 @@ BOOST_AUTO_TEST_CASE(begins_uncertified) {
   ReconfigCluster world(changing("pbft", 3));
   world.changes({});
   world.clients().chain_of(kLateDesk);
-  world.faults().apply({.kind = FaultKind::leak_keys});
+  fault::inject(world, fault::LeakKeys{});
   world.check_safe_and_live();
 }
 
@@ -51,7 +50,7 @@ BOOST_AUTO_TEST_CASE(old_keys_kept) {
   world.ask_group(reconfigure);
   world.run_for(200);
   world.clients().chain_of(kLateDesk);
-  world.faults().apply({.kind = FaultKind::leak_keys});
+  fault::inject(world, fault::LeakKeys{});
   world.run_for(10);  // until the desk has acted on what it was shown
   if (!world.oracles.violation() || world.oracles.violated_properties().contains("one-successor"))
     world.check_safe_and_live();

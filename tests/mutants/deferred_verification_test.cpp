@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
+#include "lab/fault/fault.hpp"
 #include "pbft/evidence/deferred_verification.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
@@ -341,7 +342,7 @@ BOOST_AUTO_TEST_CASE(leads_again) {
 BOOST_AUTO_TEST_CASE(lead_unsaved) {
   Fixture fixture({});
   fixture.cluster.run_for(100);
-  fixture.cluster.faults().apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
+  fault::inject(fixture.cluster, fault::CrashAtCommit{ReplicaId(0), 0});
   lose_a_proposal(fixture);
   fixture.check_safe_and_live();
 }

@@ -1,7 +1,8 @@
 // Directed scenarios for mutants of what proofs prove.
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/audit_rig.hpp"
 
@@ -44,10 +45,10 @@ BOOST_AUTO_TEST_CASE(audit_last_owner) {
 
 // Colluders fork the log. When the halves meet, the replica on the wrong side takes over the other's state.
 BOOST_AUTO_TEST_CASE(install_erases) {
-  sim::PlanOptions options;
-  options.profile = sim::Profile::colluders;
+  scenario::DrawOptions options;
+  options.profile = scenario::Profile::colluders;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    const auto violation = sim::run(sim::make_plan(seed, options)).violation;
+    const auto violation = scenario::run_under_oracles(scenario::draw_scenario(seed, options)).violation;
     if (!violation) continue;
     BOOST_ERROR("violated: " << violation->property << ": seed " << seed << ": " << violation->detail);
     return;

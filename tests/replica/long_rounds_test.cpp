@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "tests/support/assertions.hpp"
@@ -67,7 +68,7 @@ void come_back_in_long_rounds(std::string_view engine, std::array<int, 3> order,
   });
   for (int rounds = 0; rounds < 60; ++rounds) {
     for (int i = 0; i < 3; ++i) book(booking++);
-    world.faults().apply({world.now_ms(), sim::FaultKind::pause, away, 0, round_ms});
+    fault::inject(world, fault::Pause{ReplicaId(away), round_ms});
     world.run_for(round_ms - 1);
     step_in_one_round(world, world.host(away), std::exchange(held, {}));
     world.run_for(3);

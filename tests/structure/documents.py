@@ -3,7 +3,9 @@
 import pathlib
 import re
 
-TOP_FOLDERS = "admin audit bench booking cli core crypto deploy docs findings gateway include lab net node".split()
+TOP_FOLDERS = (
+    "admin audit bench booking charts cli core crypto deploy docs findings gateway include lab net node".split()
+)
 TOP_FOLDERS += ["pbft", "raft", "replica", "scripts", "sdk", "store", "tests"]
 TOP = f"(?:{'|'.join(TOP_FOLDERS)})"
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
@@ -25,7 +27,7 @@ def exists(root, path):
 
 def subcommands(root):
     text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/**/*.cpp"))
-    return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
+    return set(re.findall(r'add(?:_subcommand|_of_lab)?\(\s*"([a-z-]+)"', text))
 
 
 def documents(root):

@@ -18,15 +18,32 @@ STACK = [
     "node",  # the replica process
     "admin",
     "gateway",
+    "charts",  # for the reports
     "lab",
     "bench",
     "cli",
 ]
 LEVEL = {folder: level for level, line in enumerate(STACK) for folder in line.split()}
 
-PROCESSES = ("node/", "admin/", "gateway/", "lab/injection/", "lab/live/", "lab/pages/", "lab/trace/")
+# The same for the folders of lab/. Its own files count as part of the first.
+LAB_STACK = [
+    "adversary",
+    "csv",
+    "injection",
+    "sim",
+    "pbft raft",
+    "fault",
+    "scenario",
+    "trace",
+    "process",
+    "live",
+    "pages",
+]
+LAB_LEVEL = {folder: level for level, line in enumerate(LAB_STACK) for folder in line.split()}
+
+PROCESSES = ("node/", "admin/", "gateway/", "lab/process/", "lab/live/", "lab/pages/", "lab/trace/")
 # A program without the lab leaves these out. Its other files may include only the lab's plug-ins, and only in cli/.
-OPTIONAL = ("lab/", "bench/", "cli/lab/")
+OPTIONAL = ("charts/", "lab/", "bench/", "cli/lab/")
 PLUGINS = "lab/plugins.hpp"
 # Third-party headers, by how their names begin, and the only places that may include them.
 ONLY_USERS = {
@@ -37,10 +54,10 @@ ONLY_USERS = {
     "boost/": ("gateway/http/", "node/verification/pool.cpp", "lab/csv/"),
     "sqlite3.h": ("gateway/feed/",),
     "libpq-fe.h": ("gateway/feed/",),
-    "nlohmann/": (*PROCESSES, "bench/report/", "cli/"),
+    "nlohmann/": (*PROCESSES, "charts/", "bench/report/", "cli/"),
     "spdlog/": (*PROCESSES, "lab/sim/cluster/host/", "cli/"),
     "CLI/": ("cli/parser/command_line.cpp",),
-    "toml++/": ("sdk/config/", "lab/scenario/"),
+    "toml++/": ("sdk/config/", "lab/fault/table_reader.hpp"),
 }
 # The engines and the service are deterministic state machines, so they may not include these.
 PURE = ("core/", "booking/", "pbft/", "raft/")
@@ -59,6 +76,11 @@ LISTS_OF_ALL_PARTS = ("mutant_list.hpp", "protocol_rules.hpp")  # they only name
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
 
+def lab_folder(name):
+    parts = name.split("/")
+    return parts[1] if len(parts) > 2 else LAB_STACK[0]
+
+
 def why_forbidden(name, included):
     """Says why the file `name` may not include `included`, or returns None."""
     own, other = name.split("/")[0], included.split("/")[0]
@@ -66,6 +88,10 @@ def why_forbidden(name, included):
         return "use a path from the root, and nothing from tests/"
     if other != own and LEVEL.get(other, -1) >= LEVEL[own]:
         return f"{other}/ is not below {own}/"
+    if own == other == "lab":
+        own_folder, other_folder = lab_folder(name), lab_folder(included)
+        if other_folder != own_folder and LAB_LEVEL[other_folder] >= LAB_LEVEL[own_folder]:
+            return f"lab/{other_folder}/ is not below lab/{own_folder}/"
     if included.startswith(OPTIONAL) and not name.startswith(OPTIONAL) and included != PLUGINS:
         return f"a program without the lab has this file too; move it to cli/lab/, or use {PLUGINS}"
     for prefix, users in ONLY_USERS.items():

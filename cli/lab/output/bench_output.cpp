@@ -5,7 +5,7 @@
 
 #include "bench/headline.hpp"
 #include "bench/report/table.hpp"
-#include "lab/pages/charts/figure.hpp"
+#include "charts/figure.hpp"
 #include "lab/pages/report.hpp"
 #include "node/events/event.hpp"
 

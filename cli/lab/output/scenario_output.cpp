@@ -31,8 +31,7 @@ void add_indented(Lines& text, std::string more) {
 }
 
 bool sends_hostile_frames(const scenario::Step& step) {
-  const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
-  return fault != nullptr && (fault->kind == sim::FaultKind::hostile_frames || fault->kind == sim::FaultKind::flood);
+  return step.as<fault::HostileFrames>() != nullptr || step.as<fault::Flood>() != nullptr;
 }
 
 void add_rules_and_steps(CommandResult& result, const scenario::Scenario& scenario, const scenario::Verdict& verdict) {

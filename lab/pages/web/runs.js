@@ -8,7 +8,7 @@ const MAX_SLOTS_OF_WHOLE_RUN = 8,
 
 export const timeInWords = (ms) => (ms < 1000 ? `${ms}\u00a0ms` : `${Number((ms / 1000).toFixed(1))}\u00a0s`);
 
-// Shows the chart that lab/pages/charts/timeline.cpp has drawn of the run, with a sentence below it.
+// Shows the chart that charts/timeline.cpp has drawn of the run, with a sentence below it.
 export function showTimeline(parent, { chart, timeline: { waits, latency_ms: latency, duration_ms: end } }) {
   const unanswered = waits.filter(([, , isAnswered]) => !isAnswered).length;
   parent.classList.add("run-timeline");

@@ -1,7 +1,6 @@
 // Reads, writes and describes a scenario file's tables [settings], [network] and [load].
 #include <fmt/ranges.h>
 
-#include <charconv>
 #include <cmath>
 
 #include "core/text/plural.hpp"
@@ -168,29 +167,12 @@ sim::ClusterOptions simulated_options(const Scenario& scenario) {
   return options;
 }
 
-std::optional<std::uint32_t> parse_loss(std::string_view text) {
-  const bool is_percent = text.ends_with('%');
-  if (is_percent) text.remove_suffix(1);
-  double share = -1;
-  const bool is_number = std::from_chars(text.begin(), text.end(), share).ptr == text.end();
-  if (is_percent) share /= 100;
-  if (!is_number || !(share >= 0 && share <= 1)) return std::nullopt;
-  return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));
-}
-
-std::uint32_t read_loss(const FileValue& value) {
-  const auto ppm =
-      parse_loss(value.node->is_string() ? value.text() : fmt::format("{}", value.node->value<double>().value_or(-1)));
-  if (!ppm) value.fail(R"('loss' is not a share; write it like 0.01 or "1%")");
-  return *ppm;
-}
-
 Network read_network(TableReader table, const Scenario& scenario, const ParseOptions& options) {
   Network network;
   network.round_trip_ms =
       read_count(table, "round_trip_ms", 0, 0, static_cast<std::uint32_t>(Regions::kMaxRoundTripMs));
   if (network.round_trip_ms % 2 != 0) table.fail("links delay by whole milliseconds; make the round trip even");
-  if (const auto loss = table.find("loss")) network.loss_ppm = read_loss(*loss);
+  if (const auto loss = table.find("loss")) network.loss_ppm = loss->share_ppm();
   if (network.loss_ppm == LinkFault::kAllLost) table.fail("nothing would arrive; lower the loss");
   network.regions = read_places(table, scenario.options.replicas, options);
   if (network.regions && scenario.options.may_change) table.fail("regions need fixed members; remove 'may_change'");

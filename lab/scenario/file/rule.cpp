@@ -59,7 +59,7 @@ void read_parties(const FileValue& value, const Scenario& scenario, std::set<Rep
       if (!ids.insert(id).second)
         item.fail(fmt::format("'{}' has replica {} twice; name it once", value.key, id.value));
     } else if (adversary::parse_client(item.text())) {
-      roles.only_clients.insert(read_client(item));
+      roles.only_clients.insert(item.client());
     } else if (item.choice({"primary", "clients", "desk-1", "operator"}, "a replica's id, a role or a client") == 0) {
       roles.primary = true;
     } else {
@@ -287,7 +287,9 @@ Rule read_rule(TableReader table, const Scenario& scenario, Target target) {
   if (rule.field == adversary::kSignatureField && !scenario.options.descriptor().signs)
     field->fail(fmt::format("{}'s clients sign nothing", scenario.options.descriptor().title));
   if (!rule.is_lie()) return rule;
-  for (const ReplicaId id : rule.from) require_byzantine(*from, id, scenario, verb);
+  for (const ReplicaId id : rule.from) {
+    if (const auto refusal = group_of(scenario).require_byzantine("from", id, verb)) from->fail(refusal->text);
+  }
   if (scenario.byzantine.empty())
     action.fail(fmt::format("only a Byzantine replica can {}; add byzantine = [0] at the top of the file", verb));
   return rule;

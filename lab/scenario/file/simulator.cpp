@@ -1,16 +1,12 @@
-// Reads and writes a scenario file's table [simulator], and the steps that inject the simulator's own faults.
+// Reads and writes a scenario file's table [simulator].
 #include <algorithm>
 
-#include "lab/injection/host_faults.hpp"
 #include "lab/scenario/file/parts.hpp"
-#include "lab/scenario/link_table.hpp"
 #include "replica/reconfig/settings.hpp"
 
 namespace breakwater::scenario {
 
 namespace {
-
-using sim::FaultKind;
 
 // Calls flag(key, member) or number(key, member, low, high) for each option.
 void for_each_option(auto& o, const auto& flag, const auto& number) {
@@ -108,113 +104,6 @@ void check_options(const TableReader& table, const sim::ClusterOptions& o, Targe
         "reconfiguration_schedule does not fit this group; leave out engine and replicas, and add spare_hosts = 1");
 }
 
-// How a fault of the simulator is written: the keys for its host, its other host and its value.
-struct FaultForm {
-  FaultKind kind;
-  std::string_view action, host, other, value;
-};
-constexpr FaultForm kFaultForms[] = {
-    // The first two have the same meaning as the ordinary steps "crash" and "heal".
-    {FaultKind::crash, "crash", "replica", "", ""},
-    {FaultKind::heal, "heal", "", "", ""},
-    {FaultKind::restart, "restart-all", "", "", ""},
-    {FaultKind::kill_all, "kill-all", "", "", ""},
-    {FaultKind::crash_at_send, "crash-at-send", "replica", "", "skip"},
-    {FaultKind::crash_at_commit, "crash-at-commit", "replica", "", "skip"},
-    {FaultKind::commit_error, "commit-error", "replica", "", "skip"},
-    {FaultKind::sync_error, "sync-error", "replica", "", "skip"},
-    {FaultKind::disk_full, "disk-full", "replica", "", "skip"},
-    {FaultKind::disk_freed, "free-disk", "replica", "", ""},
-    {FaultKind::flip_bit, "flip-bit", "replica", "", "seed"},
-    {FaultKind::wipe_disk, "wipe-disk", "replica", "", ""},
-    {FaultKind::pause, "pause", "replica", "", "ms"},
-    {FaultKind::isolate, "isolate", "replica", "", ""},
-    {FaultKind::split, "split", "", "", "groups"},
-    {FaultKind::one_way, "cut-link", "from", "to", ""},
-    {FaultKind::clog, "clog", "from", "to", "ms"},
-    {FaultKind::swizzle, "swizzle", "replica", "", "ms"},
-    {FaultKind::replay_old, "replay", "", "", "messages"},
-    {FaultKind::skew_clock, "skew-clock", "replica", "", "by_ms"},
-    {FaultKind::freeze_clock, "freeze-clock", "replica", "", ""},
-    {FaultKind::byzantine_client, "lying-client", "", "", "seed"},
-    {FaultKind::impersonate, "impersonate", "", "", "seed"},
-    {FaultKind::slow_disk, "slow-disk", "replica", "", "ms"},
-    {FaultKind::thin_link, "thin-link", "replica", "", "kbit"},
-    {FaultKind::roll_back, "roll-back", "replica", "", "ms"},
-    {FaultKind::change_group, "change-group", "", "operator", "seed"},
-    {FaultKind::change_client, "change-client", "", "operator", "seed"},
-    {FaultKind::leak_keys, "leak-keys", "", "", ""},
-    {FaultKind::late_attempt, "late-attempt", "replica", "", "seed"},
-    {FaultKind::hostile_frames, "hostile-frames", "replica", "", "seed"},
-    {FaultKind::flood, "flood", "replica", "", "seed"},
-    {FaultKind::stall, "stall", "replica", "", "which"},
-    {FaultKind::step_clocks, "step-clocks", "", "", "by_ms"},
-};
-static_assert(std::size(kFaultForms) == sim::kFaultKinds);
-// Real processes lack the faults that need the simulator's own connections, keys or operator. A running group also
-// lacks those that stop or start a process.
-bool can_play(Target target, FaultKind kind) {
-  using enum FaultKind;
-  const bool is_by_message = is_fault_of_links(kind) || HostFaults::has(kind) || kind == step_clocks;
-  const bool needs_process =
-      HostFaults::ends_process(kind) || kind == restart || kind == kill_all || kind == pause || kind == wipe_disk;
-  if (target == Target::running) return is_by_message && !needs_process;
-  return target == Target::simulator || is_by_message || needs_process;
-}
-
-// The words for each sim::Stall.
-const std::vector<std::string> kStalls = {"of-replica", "between-replicas", "of-clients", "all"};
-
-// Empty if the fault names no host.
-std::string_view host_key(const sim::FaultEvent& fault) {
-  const bool is_wide_stall = fault.kind == FaultKind::stall && fault.value % kStalls.size() != 0;
-  return is_wide_stall ? "" : std::ranges::find(kFaultForms, fault.kind, &FaultForm::kind)->host;
-}
-
-// The hosts on one side of a split, as a TOML list.
-std::string side_of(std::uint64_t sides, bool side, std::uint32_t hosts) {
-  std::vector<ReplicaId> ids;
-  for (std::uint32_t host = 0; host < hosts; ++host) {
-    if (((sides >> host & 1) != 0) == side) ids.emplace_back(host);
-  }
-  return toml_list(id_texts(ids));
-}
-
-std::uint64_t read_split(const FileValue& groups, const Scenario& scenario) {
-  const std::vector<FileValue> sides = groups.items();
-  if (sides.size() != 2) groups.fail("a split needs two groups; write it like [[0, 1], [2, 3]]");
-  std::set<ReplicaId> all = read_replicas(sides[0], scenario, true);
-  const std::size_t first_side = all.size();
-  const std::set<ReplicaId> second = read_replicas(sides[1], scenario, true);
-  all.insert(second.begin(), second.end());
-  if (all.size() != scenario.options.hosts() || all.size() != first_side + second.size())
-    groups.fail("a split needs each replica in one group; name each once");
-  std::uint64_t bits = 0;
-  for (const ReplicaId id : second) bits |= std::uint64_t{1} << id.value;
-  return bits;
-}
-
-std::uint64_t read_fault_value(TableReader& table, const std::string& key, const Scenario& scenario) {
-  constexpr std::int64_t kMaxSkewMs = 1'000'000'000;
-  if (key == "groups") return read_split(table.require(key, "[[0, 1], [2, 3]]"), scenario);
-  if (key == "by_ms") return table.require(key, "-5000").signed_number(kMaxSkewMs) * 1000;
-  if (key == "which") {
-    const auto which = table.find(key);
-    return which ? which->choice(kStalls, "a set of connections") : 0;
-  }
-  if (key == "ms" || key == "messages") return table.require(key, "100").number(1, kMaxScenarioMs);
-  const auto value = table.find(key);
-  return value ? value->number(0, UINT64_MAX) : 0;
-}
-
-std::string fault_value(const sim::FaultEvent& fault, std::uint32_t hosts) {
-  if (fault.kind == FaultKind::split)
-    return toml_list({side_of(fault.value, false, hosts), side_of(fault.value, true, hosts)});
-  if (fault.kind == FaultKind::stall) return toml_string(kStalls[fault.value % kStalls.size()]);
-  if (fault.kind != FaultKind::skew_clock && fault.kind != FaultKind::step_clocks) return toml_number(fault.value);
-  return std::to_string(static_cast<std::int64_t>(fault.value) / 1000);
-}
-
 }  // namespace
 
 void read_simulator_table(TableReader table, Scenario& scenario, Target target) {
@@ -259,57 +148,6 @@ std::string simulator_keys(const sim::ClusterOptions& options) {
   for (const std::string& line : option_lines(options)) {
     if (std::ranges::count(defaults, line) == 0) text += line;
   }
-  return text;
-}
-
-std::vector<std::string> simulator_actions(Target target) {
-  std::vector<std::string> actions;
-  for (const FaultForm& form : std::span(kFaultForms).subspan(2)) {
-    if (can_play(target, form.kind)) actions.emplace_back(form.action);
-  }
-  return actions;
-}
-
-std::vector<sim::FaultEvent> read_simulator_faults(TableReader& table, std::string_view action,
-                                                   const Scenario& scenario) {
-  const FaultForm& form = *std::ranges::find(kFaultForms, action, &FaultForm::action);
-  const auto replicas = [&](std::string_view key) {
-    const FileValue value = table.require(std::string(key), "1");
-    return key == "replica" ? read_targets(value, scenario) : read_replicas(value, scenario);
-  };
-  const std::set<ReplicaId> receivers = form.other == "to" ? replicas(form.other) : std::set<ReplicaId>();
-  sim::FaultEvent fault;
-  fault.kind = form.kind;
-  if (const auto which = form.other == "operator" ? table.find("operator") : std::nullopt)
-    fault.other = static_cast<std::uint32_t>(which->number(0, 1));
-  if (!form.value.empty()) fault.value = read_fault_value(table, std::string(form.value), scenario);
-  const std::set<ReplicaId> hosts = host_key(fault).empty() ? std::set{ReplicaId(0)} : replicas(form.host);
-  if ((form.other == "operator" || form.kind == FaultKind::leak_keys) && !scenario.options.may_change)
-    table.fail(fmt::format("\"{}\" needs a group that changes; add may_change = true to [simulator]", action));
-
-  // Skip a replica's link to itself if `from` and `to` merely overlap. A saved run may name such a link on purpose.
-  const bool has_lists = hosts.size() > 1 || receivers.size() > 1;
-  std::vector<sim::FaultEvent> faults;
-  for (const ReplicaId host : hosts) {
-    fault.host = host.value;
-    if (receivers.empty()) faults.push_back(fault);
-    for (const ReplicaId receiver : receivers) {
-      fault.other = receiver.value;
-      if (receiver != host || !has_lists) faults.push_back(fault);
-    }
-  }
-  return faults;
-}
-
-std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& scenario) {
-  const FaultForm& form = *std::ranges::find(kFaultForms, fault.kind, &FaultForm::kind);
-  std::string text = fmt::format("action = \"{}\"\n", form.action);
-  const auto key = [&](std::string_view name, const auto& value) {
-    if (!name.empty()) text += fmt::format("{} = {}\n", name, value);
-  };
-  key(host_key(fault), target_value(ReplicaId(fault.host)));
-  key(form.other, fault.other);
-  key(form.value, fault_value(fault, scenario.options.hosts()));
   return text;
 }
 

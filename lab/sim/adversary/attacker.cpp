@@ -4,15 +4,14 @@
 
 namespace breakwater::sim {
 
-void Attacker::replay_old(std::uint64_t how_many) {
-  for (std::size_t i = 0; i < std::min<std::size_t>(how_many, network_.samples().size()); ++i) {
-    network_.replay(network_.samples()[i], 1 + i % 5);
-    context_.took_effect(FaultKind::replay_old);
-  }
+std::uint64_t Attacker::replay_old(std::uint64_t how_many) {
+  const std::size_t replayed = std::min<std::size_t>(how_many, network_.samples().size());
+  for (std::size_t i = 0; i < replayed; ++i) network_.replay(network_.samples()[i], 1 + i % 5);
+  return replayed;
 }
 
-void Attacker::start_stream(const FaultEvent& fault) {
-  context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, fault).describe());
+void Attacker::start_stream(const Stream::Source& source) {
+  context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, source).describe());
 }
 
 void Attacker::end_streams() {
@@ -63,19 +62,31 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
         for (std::uint64_t k = 0; k < 20; ++k) clients_.send_request(reserve(number + k, 940'000 + k), ReplicaId(id));
     }
   }
-  context_.took_effect(FaultKind::byzantine_client);
+}
+
+std::string_view Attacker::describe_byzantine_client(std::uint64_t how) {
+  switch (how % 9) {
+    case 0: return "sends two requests under one number";
+    case 1: return "uses the highest request number";
+    case 2: return "skips 300 request numbers";
+    case 3: return "signs a request in another client's name";
+    case 4: return "tries to take the bookings and leases of others";
+    case 5: return "sends 20 requests at once";
+    default: return "sends a request with a bad signature";
+  }
 }
 
 // Lets a Byzantine replica forward forged messages of another replica, since any replica may forward signed messages.
-void Attacker::impersonate(std::uint64_t how) {
+std::uint64_t Attacker::impersonate(std::uint64_t how) {
   const LabDescriptor& lab = lab_of(context_.options.engine);
-  if (context_.options.byzantine.empty() || lab.forge_messages == nullptr) return;
+  if (context_.options.byzantine.empty() || lab.forge_messages == nullptr) return 0;
+  std::uint64_t forged = 0;
   const ReplicaId byzantine_id(context_.options.byzantine.begin()->first);
   const auto inject_to_all = [&](const MessagePtr& message) {
     for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
       if (ReplicaId(id) != byzantine_id) network_.inject(byzantine_id, ReplicaId(id), message);
     }
-    context_.took_effect(FaultKind::impersonate);
+    ++forged;
   };
   for (const Host& host : hosts_) {
     if (!host.is_up() || host.is_byzantine()) continue;
@@ -83,21 +94,23 @@ void Attacker::impersonate(std::uint64_t how) {
     const auto new_batch = [&](std::uint64_t k) {
       const booking::Cancel command{std::to_string(950'000 + k)};
       const auto request = clients_.make_signed_request(kDesks + 1, 500'000 + byzantine_requests_++, command);
-      return make_batch(AgreedTime(host.condition().wall_clock_us(context_.now_ms())), {request});
+      return make_batch(AgreedTime(host.condition().wall_clock_us(host.condition().true_time_us())), {request});
     };
     std::ranges::for_each(lab.forge_messages(how % 3, host.factory(), host.status(), new_batch), inject_to_all);
   }
-  if (how % 3 != 2) return;
+  if (how % 3 != 2) return forged;
   for (const Network::Sample& sample : network_.samples()) {
     const MessagePtr message = sample.from->host() ? message_in(*sample.from->host(), *sample.frame.bytes) : nullptr;
     if (const MessagePtr relabelled = message ? lab.relabel(*message) : nullptr) inject_to_all(relabelled);
   }
+  return forged;
 }
 
 // Forges reconfigurations with stolen keys. The thief has every key that a Byzantine host ever had, and breaks into
 // every running host that knows that a configuration has ended.
-void Attacker::leak_keys() {
-  for (const Reconfiguration& genuine : std::vector(group_.history().reconfigurations())) {
+std::uint64_t Attacker::leak_keys() {
+  const std::vector<Reconfiguration> reconfigurations = group_.history().reconfigurations();
+  for (const Reconfiguration& genuine : reconfigurations) {
     std::vector<SecretKeys> stolen_keys;
     for (const Host& host : hosts_) {
       if (host.is_byzantine()) {
@@ -113,8 +126,8 @@ void Attacker::leak_keys() {
       if (host.is_running()) host.ask([&](Reconfigurator& reconfigurator) { reconfigurator.take(forged); });
     }
     clients_.show_to_all(forged);
-    context_.took_effect(FaultKind::leak_keys);
   }
+  return reconfigurations.size();
 }
 
 }  // namespace breakwater::sim

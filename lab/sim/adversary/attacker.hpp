@@ -5,17 +5,18 @@
 
 namespace breakwater::sim {
 
-// It carries out some of the FaultKinds. A number among the arguments is FaultEvent::value.
+// A function with a result returns how many messages it has replayed or forged.
 class Attacker {
  public:
   Attacker(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients)
       : context_(context), group_(group), network_(network), hosts_(hosts), clients_(clients) {}
 
-  void replay_old(std::uint64_t how_many);
+  std::uint64_t replay_old(std::uint64_t how_many);
   void act_as_byzantine_client(std::uint64_t how);
-  void impersonate(std::uint64_t how);
-  void leak_keys();
-  void start_stream(const FaultEvent& fault);
+  static std::string_view describe_byzantine_client(std::uint64_t how);
+  std::uint64_t impersonate(std::uint64_t how);
+  std::uint64_t leak_keys();
+  void start_stream(const Stream::Source& source);
   bool has_streams() const { return !streams_.empty() && !have_streams_ended_; }
   void end_streams();
 

@@ -18,16 +18,16 @@ constexpr std::size_t kMaxLongRequests = 4096, kMaxExecutedLongRequests = 32;  /
 }  // namespace
 
 Stream::Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients,
-               const FaultEvent& fault)
+               const Source& source)
     : context_(context),
       group_(group),
       network_(network),
       hosts_(hosts),
       clients_(clients),
-      fault_(fault.kind),
-      liar_(hosts[fault.host].is_byzantine() ? &hosts[fault.host] : nullptr),
-      random_(fault.value),
-      forger_(group, network, clients, liar_, fault.value + 1) {
+      source_(source),
+      liar_(hosts[source.replica.value].is_byzantine() ? &hosts[source.replica.value] : nullptr),
+      random_(source.seed),
+      forger_(group, network, clients, liar_, source.seed + 1) {
   kind_ = random_.next();
   sends_requests_ = liar_ == nullptr && random_.percent(40);
   is_for_client_port_ = liar_ != nullptr && random_.percent(50);
@@ -46,7 +46,7 @@ void Stream::draw_pace() {
   const std::uint64_t lasts = random_.below(4);
   ends_ms_ = lasts >= 2 ? UINT64_MAX : context_.now_ms() + kTickMs + (lasts == 0 ? 0 : random_.below(5000));
   every_ticks_ = sends_requests_ ? 100 : 20;
-  if (fault_ != FaultKind::flood) return;
+  if (!source_.is_flood) return;
 
   // A flood is about as fast as a token bucket allows, or up to ten times faster.
   if (sends_requests_ && random_.percent(70)) last_client_ = ClientId(kLastFlooder);
@@ -57,8 +57,7 @@ void Stream::draw_pace() {
 
 Stream::Version Stream::draw_version() {
   constexpr std::size_t kMostCommands = kMaxRequestBodyBytes / kMaxCommandBytes - 1;
-  const std::size_t commands =
-      std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(fault_ == FaultKind::flood ? 3 : 2)];
+  const std::size_t commands = std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(source_.is_flood ? 3 : 2)];
   return {commands, random_.percent(70) ? 0 : random_.below(context_.options.max_delay_ms), random_.percent(85)};
 }
 
@@ -98,7 +97,7 @@ const Frame& Stream::next_frame(bool is_for_client, std::uint32_t settings_check
       context_.observer->submitted(**request);
     frame_ = {std::make_shared<const Bytes>(std::move(bytes)), settings_checksum + (has_other_settings_ ? 1 : 0)};
   }
-  context_.took_effect(fault_);
+  context_.count(source_.counter);
   return *frame_;
 }
 
@@ -165,7 +164,7 @@ void Stream::send_requests(ClientId client) {
       const Frame frame{std::make_shared<const Bytes>(encode_frame(request))};
       context_.scheduler.after(version.delay_ms,
                                [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
-      context_.took_effect(fault_);
+      context_.count(source_.counter);
     }
   }
 }

@@ -9,10 +9,13 @@ namespace breakwater::sim {
 // the frames that its own node sends. Callbacks point to the object, so it must stay at its address.
 class Stream {
  public:
-  // `fault` is a FaultKind::hostile_frames or a FaultKind::flood. Its host sends if that is Byzantine, and otherwise
-  // all Byzantine clients do.
-  Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients,
-         const FaultEvent& fault);
+  struct Source {
+    ReplicaId replica;  // it sends if it is Byzantine, and otherwise all Byzantine clients do
+    std::uint64_t seed = 0;
+    bool is_flood = false;
+    std::string_view counter;  // counts the frames
+  };
+  Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients, const Source& source);
 
   void tick();
   std::string describe() const;
@@ -39,7 +42,7 @@ class Stream {
   Network& network_;
   Hosts& hosts_;
   Clients& clients_;
-  const FaultKind fault_;
+  const Source source_;
   Host* const liar_;  // null if the clients send
   Random random_;
   FrameForger forger_;

@@ -4,16 +4,16 @@
 
 namespace breakwater::sim {
 
-LateCall draw_late_call(const FaultEvent& fault) {
+LateCall draw_late_call(ReplicaId replica, std::uint64_t seed, std::uint64_t now_ms) {
   using namespace booking;
-  Random random(fault.value);
-  const BookingId id = fmt::format("late-{}", fault.at_ms);
+  Random random(seed);
+  const BookingId id = fmt::format("late-{}", now_ms);
   const std::uint64_t number = random.between(1, 24);  // of a planned booking, which usually belongs to this client
   const Target target{{"V"}, std::nullopt, "A"};
   LateCall call{static_cast<std::uint32_t>(1 + number % kDesks), Reserve{target, id}};
   call.key = fmt::format("key-{}", random.below(4));  // few, so that calls and clients sometimes share one
   call.holder = static_cast<LateCall::Holder>(random.below(4));
-  call.replica = fault.host;
+  call.replica = replica.value;
   call.held_ms = random.below(5000);
   call.retry_ms = random.between(100, 1500);
   if (random.percent(60)) call.timeout_ms = random.between(50, 4000);
@@ -101,7 +101,7 @@ void Caller::count_effects() {
   if (first.status == CallStatus::deadline_passed) ++context_.counts["deadline-passed"];
   if (second.status == CallStatus::table_full) ++context_.counts["call-table-full"];
   if (first.sequence <= second.sequence) return;
-  const std::string name(kFaultNames[static_cast<std::size_t>(FaultKind::late_attempt)]);
+  const std::string name = "late-attempt";
   ++context_.counts[name];
   ++context_.counts[fmt::format("{}-from-{}", name, kHolders[static_cast<std::size_t>(call_.holder)])];
   if (first.result && first.result->reason == booking::Reason::booking_cancelled)

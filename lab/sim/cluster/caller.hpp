@@ -25,8 +25,8 @@ struct LateCall {
   std::optional<booking::Command> next = {};  // what the caller does once the second attempt is answered
   bool fills_table = false;                   // the client first fills the idempotency table
 };
-// Derives a call from the seed in a fault of the kind late_attempt.
-LateCall draw_late_call(const FaultEvent& fault);
+// Derives a call that begins now from a seed.
+LateCall draw_late_call(ReplicaId replica, std::uint64_t seed, std::uint64_t now_ms);
 
 // Carries out one LateCall. The fault counts only if the group orders the first attempt after the second.
 class Caller {

@@ -173,7 +173,7 @@ void Clients::call_through_gateway(std::uint32_t client, const std::vector<Bytes
     const std::string key = fmt::format("gateway-{}-{}", context_.now_ms(), i);
     open_calls_[key] = "has no answer";
     const auto done = [this, key](const breakwater::Client::Answer& answer) {
-      // A plan may fill the table of idempotency keys on purpose.
+      // A seed may fill the table of idempotency keys on purpose.
       if (answer.status == breakwater::Client::Status::executed || answer.error == ErrorCode::idempotency_table_full)
         open_calls_.erase(key);
       else open_calls_[key] = fmt::format("has ended with {}", name_of(answer.error));

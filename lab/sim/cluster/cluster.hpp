@@ -13,6 +13,7 @@ class Cluster {
   Cluster(const Cluster&) = delete;
 
   const ClusterOptions& options() const { return context_.options; }
+  Context& context() { return context_; }
   Hooks& hooks() { return context_.hooks; }
   const Group& group() const { return group_; }
   Network& network() { return network_; }

@@ -4,10 +4,9 @@
 #include "core/random.hpp"
 #include "core/work_meter.hpp"
 #include "lab/adversary/replica_faults.hpp"
+#include "lab/cluster_options.hpp"
 #include "lab/sim/cluster/observer.hpp"
-#include "lab/sim/cluster/options.hpp"
 #include "lab/sim/cluster/scheduler.hpp"
-#include "lab/sim/plan/faults.hpp"
 
 namespace breakwater::sim {
 
@@ -29,6 +28,9 @@ struct Hooks {
   std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;
 };
 
+// How often each kind of fault took effect, and other events of a run, by name.
+using FaultCounts = std::map<std::string, std::uint64_t, std::less<>>;
+
 using MakeStepObserver = std::function<std::unique_ptr<ReplicaObserver>(ReplicaId)>;
 
 struct Context {
@@ -45,7 +47,9 @@ struct Context {
   void report(Violation found) {
     if (!reported_violation) reported_violation = std::move(found);
   }
-  void took_effect(FaultKind kind) { ++counts[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
+  void count(std::string_view name, std::uint64_t times = 1) {
+    if (times > 0) counts[std::string(name)] += times;
+  }
   void note(const std::string& line) const {
     if (hooks.trace) hooks.trace(line);
   }

@@ -1,39 +1,39 @@
-// Applies the faults of a plan or of a scenario to the other parts of a simulated cluster.
+// Stops, starts and turns the processes of a simulated cluster. lab/fault/ has the faults that ask for that.
 #pragma once
 
+#include "lab/injection/processes.hpp"
 #include "lab/sim/adversary/attacker.hpp"
 #include "lab/sim/cluster/caller.hpp"
 #include "lab/sim/cluster/group_changes.hpp"
 
 namespace breakwater::sim {
 
-class Faults {
+class Faults final : public Processes {
  public:
   Faults(Context& context, Group& group, Network& network, Hosts& hosts, Clients& clients, GroupChanges& changes)
       : context_(context), group_(group), network_(network), hosts_(hosts), clients_(clients), changes_(changes) {}
 
-  // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
-  void apply(const FaultEvent& fault);
-  // Restarts every replica that can start. Ends partitions and message loss, fixes clocks, and cancels pending crashes.
-  // Liars go on, and stalled connections stay as they are.
-  void end();
-  bool has_streams() const { return attacker_.has_streams(); }
-  void end_streams() { attacker_.end_streams(); }  // of hostile frames
-  const FaultCounts& counts() const { return context_.counts; }
+  bool crash(ReplicaId id) override;  // under ClusterOptions::hands_over, a leader first runs on for a moment
+  void kill_all() override;
+  void restart(ReplicaId id, bool has_amnesia) override;
+  void start_stopped() override;
+  bool pause(ReplicaId id, std::uint64_t ms) override;
+  bool wipe_store(ReplicaId id) override;  // unless a configuration would then have more than f faults
+  void start_twin(ReplicaId id) override;  // unless there is one
+  // The caller guarantees a Byzantine replica, and a strategy of its engine.
+  void set_strategy(ReplicaId id, const std::string& strategy) override;
+  // It also ends the loss of messages. Hostile frames go on, and stalled connections stay as they are.
+  void recover() override;
 
-  // Partitions the network: each host gets a side. It replaces earlier sides, and lasts until FaultKind::heal or end().
-  void set_sides(const std::vector<std::uint32_t>& sides);
-  // Restarts a replica that is down with an empty store and its old key, as if nothing had happened.
-  void restart_with_amnesia(std::uint32_t replica);
+  // Gives the replicas those faults of their links that the network does not play itself, if there have been any.
+  void give_link_settings();
+  Attacker& attacker() { return attacker_; }
+  const FaultCounts& counts() const { return context_.counts; }
 
   // Gives every replica the rules of a scenario. Until they end, fired() says how often each has fired.
   void set_rules(const std::vector<adversary::Rule>& rules);
   std::vector<std::uint64_t> fired() const { return adversary::read_counts(rule_counts_, rules_.size()); }
   void end_rules();
-  // Sets a strategy; an empty text ends it. The caller guarantees a Byzantine replica, and a strategy of its engine.
-  void set_strategy(std::uint32_t replica, const std::string& strategy);
-  // Starts a second process of a Byzantine replica on a copy of its disk, unless there is one.
-  void start_twin(std::uint32_t replica);
   // Adds a host that is down, with the present rules and the strategy of its id.
   Host& add_host(std::uint32_t id);
 
@@ -45,11 +45,6 @@ class Faults {
  private:
   void give_strategy(Host& host);
   void give_rules(Host& host);
-  void flip_bit(Host& host, std::uint64_t which);
-  void roll_back(Host& host, const MemoryDisk& old);
-  void split(std::uint64_t sides);
-  void stall(Host& host, Stall which);
-  void swizzle(std::uint32_t index, std::uint64_t within_ms);
 
   Context& context_;
   Group& group_;
@@ -61,6 +56,7 @@ class Faults {
   std::vector<adversary::Rule> rules_;
   adversary::RuleCounts rule_counts_;
   std::deque<Caller> callers_;
+  bool has_link_settings_ = false;
 };
 
 }  // namespace breakwater::sim

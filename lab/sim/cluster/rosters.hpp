@@ -2,7 +2,7 @@
 #pragma once
 
 #include "crypto/keys.hpp"
-#include "lab/sim/cluster/options.hpp"
+#include "lab/cluster_options.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::sim {

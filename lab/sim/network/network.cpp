@@ -11,15 +11,19 @@ MessagePtr message_in(const HostEndpoint& sender, ByteView frame) {
   return decode_message(sender.engine->configuration, frame, sender.id).value_or(nullptr);
 }
 
+Network::Network(Context& context) : context_(context), links_(context) {
+  links_.state.on_cut_or_heal = [this] { on_cut_or_heal(); };
+}
+
 void Network::attach(HostEndpoint& endpoint) {
   endpoints_.push_back(&endpoint);
-  links_.add_host(endpoint.id.value);
+  links_.state.add(endpoint.process());
 }
 
 // --- connections
 
 bool Network::reaches(Party& dialer, const HostEndpoint& listener) const {
-  return dialer.host() == nullptr || !links_.is_cut({dialer.host()->index, listener.index});
+  return dialer.host() == nullptr || !is_cut(*dialer.host(), listener);
 }
 
 // A host that has restarted resets the connections of its earlier process. A stalled connection hides all that.
@@ -77,16 +81,15 @@ void Network::send_between_hosts(const std::shared_ptr<Pipe>& pipe, const Frame&
   if (message != nullptr && context_.hooks.on_send) context_.hooks.on_send(at_ms, from.index, to.index, *message);
   if (message != nullptr && filter_ && !filter_(from.id, to.id, *message)) return;
 
-  const Links::Link link{from.index, to.index};
-  const Links::Arrivals arrivals = links_.arrivals(link, frame.bytes->size(), at_ms);
+  const Links::Arrivals arrivals = links_.arrivals({from.process(), to.process()}, frame.bytes->size(), at_ms);
   if (arrivals.copies == 0)
-    report_loss(from, to.index, frame, links_.is_cut(link) ? "the link is cut" : "the link is lossy");
+    report_loss(from, to.index, frame, is_cut(from, to) ? "the link is cut" : "the link is lossy");
   for (std::uint64_t when : std::span(arrivals.ms).first(arrivals.copies)) {
     if (message != nullptr && quorum_delay_ms > 0 && completes_quorum(to, *message)) {
       when += quorum_delay_ms;
       count("quorum-delayed");
     }
-    schedule(pipe, frame, when, links_.is_thin(to.index));
+    schedule(pipe, frame, when, links_.state.kbit_per_s_to(to.process()) > 0);
   }
 }
 
@@ -122,15 +125,14 @@ void Network::lose(Party& from, ReplicaId to, const Frame& frame) {
   if (from.host() == nullptr || to.value >= endpoints_.size()) return;
   const WorkMeter::Exemption exemption;
   const bool is_down = endpoints_[to.value]->listener == nullptr;
-  const char* const why = links_.is_cut({from.host()->index, to.value}) ? "the link is cut" : "there is no connection";
+  const char* const why = is_cut(*from.host(), *endpoints_[to.value]) ? "the link is cut" : "there is no connection";
   report_loss(*from.host(), to.value, frame, is_down ? "the receiver is down" : why);
 }
 
 // Tells the hooks that a message is lost, unless it can reach the receiver's twin (a second process with the same id).
 void Network::report_loss(const HostEndpoint& from, std::uint32_t to, const Frame& frame, const char* why) {
   const auto is_reached_twin = [&](const HostEndpoint* other) {
-    return other->index != to && other->id == endpoints_[to]->id && other->listener != nullptr &&
-           !links_.is_cut({from.index, other->index});
+    return other->index != to && other->id == endpoints_[to]->id && other->listener != nullptr && !is_cut(from, *other);
   };
   if (!context_.hooks.on_loss || std::ranges::any_of(endpoints_, is_reached_twin)) return;
   if (const MessagePtr message = message_in(from, *frame.bytes)) context_.hooks.on_loss(from.index, to, *message, why);
@@ -178,15 +180,18 @@ void Network::isolate(std::uint32_t replica) {
       [replica](ReplicaId from, ReplicaId to, const Message&) { return from.value != replica && to.value != replica; });
 }
 
-// Delivers the backlog of throttled links at once. It would otherwise trickle in for minutes, after newer frames.
-void Network::heal_links() {
-  links_.heal();
+// The backlog of a link that was throttled arrives at once. It would otherwise trickle in for minutes, after newer
+// frames.
+void Network::on_cut_or_heal() {
+  change();
+  if (links_.state.has_throttles()) return;
+  links_.empty_queues();
   for (const auto& [number, queued] : std::exchange(backlog_, {})) schedule(queued.first, queued.second, now_ms());
 }
 
 void Network::end_faults() {
   heal();
-  heal_links();
+  links_.state.heal();
   links_.set_loss(0, 0);
   links_.end_long_delays();
   context_.options.quorum_delay_ms = 0;

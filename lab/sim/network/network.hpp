@@ -21,6 +21,8 @@ struct HostEndpoint {
   std::uint32_t index;
   const GroupEngine* engine;                    // of its configuration
   VirtualReplicaTransport* listener = nullptr;  // null while its process is down
+
+  ProcessId process() const { return {id, index != id.value}; }
 };
 
 // Between hosts, a frame may be lost, repeated or overtaken, which is worse than TCP. A client's connections keep their
@@ -38,7 +40,7 @@ class Network {
     std::optional<TransportPublicKey> key;  // of the sender, if that is a host
   };
 
-  explicit Network(Context& context) : context_(context), links_(context, [this] { change(); }) {}
+  explicit Network(Context& context);
 
   // Adds a host. The endpoint's index must be the number of hosts so far, and the endpoint must not move.
   void attach(HostEndpoint& endpoint);
@@ -57,7 +59,6 @@ class Network {
   void heal() { filter_ = nullptr; }
 
   Links& links() { return links_; }
-  void heal_links();
   // The open connections between the chosen pairs carry nothing from now on, and do not end. New ones work.
   void stall(const std::function<bool(Party& dialer, Party& listener)>& is_chosen);
   // From now on, each frame on a new connection arrives once, after the usual delay.
@@ -87,6 +88,10 @@ class Network {
   void report(Violation violation) { context_.report(std::move(violation)); }
 
  private:
+  void on_cut_or_heal();
+  bool is_cut(const HostEndpoint& from, const HostEndpoint& to) const {
+    return links_.state.is_cut({from.process(), to.process()});
+  }
   void record(const Pipe& pipe, const Frame& frame, std::uint64_t at_ms);
   void send_between_hosts(const std::shared_ptr<Pipe>& pipe, const Frame& frame, std::uint64_t at_ms);
   void schedule(const std::shared_ptr<Pipe>& pipe, const Frame& frame, std::uint64_t when_ms, bool is_queued = false);

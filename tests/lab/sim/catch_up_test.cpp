@@ -1,6 +1,7 @@
 // What catching up costs over a thin link, and what happens to a Raft follower whose store was rolled back.
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "tests/support/assertions.hpp"
@@ -75,7 +76,7 @@ struct Group {
     BOOST_TEST(total <= 3 * missing);
   }
   void return_over(std::uint64_t kbit_per_s) {
-    world.faults().apply({world.now_ms(), FaultKind::thin_link, late, 0, kbit_per_s});
+    fault::inject(world, fault::ThinLink{ReplicaId(late), kbit_per_s});
     count_bytes_to(late);
     world.host(late).restart();
   }
@@ -138,7 +139,7 @@ BOOST_AUTO_TEST_CASE(the_same_holds_for_a_learner) {
     Group group(options);
     const std::uint32_t newcomer = options.replicas;
     group.sell(60, 64);
-    group.world.faults().apply({group.world.now_ms(), FaultKind::thin_link, newcomer, 0, 256});
+    fault::inject(group.world, fault::ThinLink{ReplicaId(newcomer), 256});
     group.count_bytes_to(newcomer);
     Change change;
     change.add = {newcomer};
@@ -152,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_that_was_rolled_back_is_refused_or_catches_
   for (const bool leader_restarts : {false, true}) {
     Group group(options_for("raft", 32));
     Cluster& world = group.world;
-    world.faults().apply({world.now_ms(), FaultKind::roll_back, group.late, 0, 500});
+    fault::inject(world, fault::RollBack{ReplicaId(group.late), 500});
     group.sell(5, 1);
     world.run_for(300);
     world.network().isolate(group.late);

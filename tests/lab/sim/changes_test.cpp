@@ -1,14 +1,15 @@
 // Seeded worlds whose group changes. More of them: breakwater sim --profile changes --replicas mixed --seeds A..B
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::changes_test {
 namespace {
 
-void expect_clean(std::uint64_t seed, const PlanOptions& options, FaultCounts& faults) {
-  const RunResult outcome = run(make_plan(seed, options));
+void expect_clean(std::uint64_t seed, const scenario::DrawOptions& options, FaultCounts& faults) {
+  const RunResult outcome = scenario::run_under_oracles(scenario::draw_scenario(seed, options));
   if (outcome.violation)
     BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
   for (const auto& [name, count] : outcome.faults) faults[name] += count;
@@ -19,9 +20,9 @@ BOOST_AUTO_TEST_SUITE(changes)
 BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
   FaultCounts faults;
   for (const std::string_view engine : {"pbft", "raft"}) {
-    PlanOptions options;
+    scenario::DrawOptions options;
     options.engine = engine;
-    options.profile = Profile::changes;
+    options.profile = scenario::Profile::changes;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_clean(seed, options, faults);
   }
   BOOST_TEST(faults["reconfig"] > 80u);
@@ -33,9 +34,9 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
 
 // A Raft member had installed a state as a learner, and its slots from before that never expired.
 BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
-  PlanOptions options;
+  scenario::DrawOptions options;
   options.engine = "raft";
-  options.profile = Profile::changes;
+  options.profile = scenario::Profile::changes;
   FaultCounts faults;
   for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
 }
@@ -43,8 +44,8 @@ BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
 // The members have dropped the first slots, and the newcomer is less than `max_lag` behind. Their empty answers come
 // within a tick, so it asks for slots at every tick, and sends no poll that could ask for a checkpoint.
 BOOST_AUTO_TEST_CASE(a_newcomer_fetches_a_checkpoint_from_nearby_members_that_lack_the_slots) {
-  PlanOptions options;
-  options.profile = Profile::changes;
+  scenario::DrawOptions options;
+  options.profile = scenario::Profile::changes;
   options.replicas = 4;
   options.commands = 100;
   FaultCounts faults;
@@ -62,7 +63,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_viol
   Run running(options, false, nullptr);
   running.world().clients().submit(0, booking::Open{"V", "A", 20, {}});
   running.advance(1000);
-  running.world().faults().apply({1000, FaultKind::byzantine_client, 0, 0, kBadSignatureAndAuthenticators});
+  fault::inject(running.world(), fault::LyingClient{kBadSignatureAndAuthenticators});
   running.advance(3000);
   running.end_faults();
   running.check_recovery();
@@ -72,8 +73,8 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_viol
 
 BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
   constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
-  PlanOptions options;
-  options.profile = Profile::reconfig;
+  scenario::DrawOptions options;
+  options.profile = scenario::Profile::reconfig;
   options.commands = 20;
   FaultCounts faults;
   std::uint64_t worlds = 0;

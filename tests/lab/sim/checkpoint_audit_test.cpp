@@ -3,9 +3,10 @@
 #include <fmt/ranges.h>
 #include <boost/test/unit_test.hpp>
 
+#include "lab/scenario/draw/draw.hpp"
 #include "lab/scenario/mutants.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
-#include "lab/sim/run.hpp"
 #include "store/repair.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
@@ -24,7 +25,6 @@ Disks disks_of(Cluster& world) {
   for (std::uint32_t host = 0; host < world.options().hosts(); ++host) {
     if (world.host(host).condition().is_lost) continue;
     MemoryDisk& copy = disks.emplace(ReplicaId(host), world.host(host).disk()).first->second;
-    copy.set_full(false);
     copy.fail_commit(UINT64_MAX);
   }
   return disks;
@@ -85,7 +85,7 @@ struct Story {
   static ClusterOptions options_for(const std::string& engine, const OwnService& service) {
     ClusterOptions options;
     options.engine = engine;
-    options.replicas = group_sizes(engine).front();
+    options.replicas = scenario::group_sizes(engine).front();
     options.checkpoint_interval = 16;
     options.service.set(kIdempotencyWindow, 60);
     options.own_service = service;
@@ -138,15 +138,15 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
   for (const std::string engine : kEngines) {
     std::size_t safe = 0;
     for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(3, 24))) {
-      const Profile profile = std::array{Profile::retries, Profile::changes, Profile::calm}.at(seed % 3);
-      Plan plan = make_plan(seed, {.engine = engine, .replicas = 0, .profile = profile, .byzantine = {}});
-      if (plan.is_beyond_budget) continue;
-      if (seed % 2 == 0 && !plan.options.may_change) plan_site(plan);
+      const scenario::Profile profile =
+          std::array{scenario::Profile::retries, scenario::Profile::changes, scenario::Profile::calm}.at(seed % 3);
+      const scenario::Scenario plan = scenario::draw_scenario(
+          seed, {.engine = engine, .replicas = 0, .profile = profile, .has_site_commands = seed % 2 == 0});
 
       Random random(seed);
       Disks earlier;
       SequenceNumber audited;
-      run(plan, [&](Cluster& world) {
+      scenario::run_under_oracles(plan, [&](Cluster& world) {
         world.hooks().on_tick = [&] {
           if (!world.host(0).is_up() || world.host(0).replica().executed() < audited.plus(12)) return;
           audited = world.host(0).replica().executed();
@@ -165,7 +165,7 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
           }
           const audit::Report whole = audit_of(world, disks);
           // Under faults, each store's only checkpoint may still wait for its certificate.
-          const bool may_lack_certificate = world.options().descriptor().signs && profile != Profile::calm;
+          const bool may_lack_certificate = world.options().descriptor().signs && profile != scenario::Profile::calm;
           std::erase_if(report.uncertainties, [&](const std::string& line) {
             if (may_lack_certificate && line.contains("audit again after the next checkpoint")) return true;
             return line.contains("audit again when every replica") || std::ranges::count(whole.uncertainties, line) > 0;

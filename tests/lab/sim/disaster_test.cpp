@@ -3,8 +3,9 @@
 #include <boost/test/unit_test.hpp>
 
 #include "audit/export/survivors.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
-#include "lab/sim/run.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
@@ -64,14 +65,14 @@ std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
 BOOST_AUTO_TEST_CASE(a_restore_from_the_fewest_survivors_keeps_every_answer) {
   const std::uint64_t seeds = testing::by_tier(5, 100);
   for (const std::string_view engine : {"pbft", "raft"}) {
-    PlanOptions options;
+    scenario::DrawOptions options;
     options.engine = engine;
-    options.profile = Profile::changes;
+    options.profile = scenario::Profile::changes;
     std::size_t rescued = 0;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
       Random random(seed);
       std::size_t answers = 0;
-      run(make_plan(seed, options), [&](Cluster& world) {
+      scenario::run_under_oracles(scenario::draw_scenario(seed, options), [&](Cluster& world) {
         world.hooks().on_tick = [&] {
           const std::size_t closed = world.clients().submissions() - world.clients().open_submissions();
           if (std::exchange(answers, closed) == closed && !random.percent(1)) return;

@@ -1,7 +1,8 @@
 // Worlds in which liars flood everybody. More of them: breakwater sim --seeds A..B --profile hostile
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
@@ -35,7 +36,8 @@ BOOST_AUTO_TEST_CASE(calls_end_while_the_floods_go_on) {
   FaultCounts sums;
   for (const char* const engine : {"pbft", "raft"}) {
     for (std::uint64_t seed = 1; seed <= testing::by_tier(8u, 100u); ++seed) {
-      const RunResult outcome = run(make_plan(seed, {engine, 0, 100, Profile::hostile, {}}));
+      const RunResult outcome =
+          scenario::run_under_oracles(scenario::draw_scenario(seed, {engine, 0, 100, scenario::Profile::hostile, {}}));
       if (outcome.violation) {
         BOOST_ERROR(outcome.violation->property << ": " << outcome.violation->detail
                                                 << "\nrerun: breakwater sim --engine " << engine

@@ -3,7 +3,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/raft/oracles.hpp"
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "raft/messages.hpp"
 #include "store/layout.hpp"
 #include "tests/support/assertions.hpp"
@@ -11,17 +12,17 @@
 namespace breakwater::sim::raft_test {
 namespace {
 
-PlanOptions raft_worlds(Profile profile) {
-  PlanOptions options;
+scenario::DrawOptions raft_worlds(scenario::Profile profile) {
+  scenario::DrawOptions options;
   options.engine = "raft";
   options.replicas = 0;
   options.profile = profile;
   return options;
 }
 
-void expect_clean(Profile profile, std::uint64_t seeds, const char* more) {
+void expect_clean(scenario::Profile profile, std::uint64_t seeds, const char* more) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const RunResult outcome = run(make_plan(seed, raft_worlds(profile)));
+    const RunResult outcome = scenario::run_under_oracles(scenario::draw_scenario(seed, raft_worlds(profile)));
     if (!outcome.violation) continue;
     BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail
                         << "\nrerun: breakwater sim --engine raft --replicas mixed " << more << "--seed " << seed);
@@ -132,33 +133,34 @@ BOOST_AUTO_TEST_CASE(clients_that_reach_one_follower_write_and_read) {
   group.expect_one_state();
 }
 
-BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(Profile::mixed, 60, ""); }
+BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(scenario::Profile::mixed, 60, ""); }
 
 // Seed 981, mixed sizes: a fetch kept waiting for a dead donor, while the others held a newer checkpoint.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   for (const std::uint64_t seed : {981u}) {
-    const RunResult outcome = run(make_plan(seed, raft_worlds(Profile::mixed)));
+    const RunResult outcome =
+        scenario::run_under_oracles(scenario::draw_scenario(seed, raft_worlds(scenario::Profile::mixed)));
     BOOST_TEST(!outcome.violation.has_value(), "seed " << seed);
   }
   // Three replicas. Seeds 16358 and 16961: the world reported writes to its oracles that a full disk had refused. Seed
   // 9606: every second part of a state was requested from the dead replica.
-  PlanOptions of_three = raft_worlds(Profile::mixed);
+  scenario::DrawOptions of_three = raft_worlds(scenario::Profile::mixed);
   of_three.replicas = 3;
   for (const std::uint64_t seed : {9606u, 16358u, 16961u}) {
-    const RunResult outcome = run(make_plan(seed, of_three));
+    const RunResult outcome = scenario::run_under_oracles(scenario::draw_scenario(seed, of_three));
     BOOST_TEST(!outcome.violation.has_value(), "seed " << seed);
   }
 }
 
-BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(Profile::brutal, 30, "--profile brutal "); }
+BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(scenario::Profile::brutal, 30, "--profile brutal "); }
 
 // The canary: if one vote counts as a majority, working checkers must object.
 BOOST_AUTO_TEST_CASE(the_canary_fails) {
   std::set<std::string> properties;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    Plan plan = make_plan(seed, raft_worlds(Profile::brutal));
+    scenario::Scenario plan = scenario::draw_scenario(seed, raft_worlds(scenario::Profile::brutal));
     plan.options.weakened_quorum = 1;
-    if (const auto violation = run(plan).violation) properties.insert(violation->property);
+    if (const auto violation = scenario::run_under_oracles(plan).violation) properties.insert(violation->property);
   }
   BOOST_TEST(properties.contains("election-safety"));
 }
@@ -348,7 +350,7 @@ BOOST_AUTO_TEST_CASE(a_leader_whose_clock_stands_still_steps_down) {
   group.world.clients().submit(1, booking::Hold{{{"V"}, std::nullopt, "A"}, "700", 600});
   group.expect_answered();
   const std::uint32_t skewed = *group.leader();
-  group.world.faults().apply({group.world.now_ms(), FaultKind::freeze_clock, skewed, 0, 0});
+  fault::inject(group.world, fault::FreezeClock{ReplicaId(skewed)});
   BOOST_TEST(group.world.run_until([&] { return group.leader() && *group.leader() != skewed; }, 10'000));
   expect_time_goes_on(group, 700);
 }

@@ -1,6 +1,7 @@
 // A leader with a sick host is replaced: PBFT's backups time it, and a Raft leader judges itself.
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "raft/messages.hpp"
 #include "tests/support/assertions.hpp"
@@ -32,8 +33,10 @@ struct SlowWorld {
     BOOST_REQUIRE(world.run_until(find, 30'000));
     return id;
   }
-  void slow_down(std::uint32_t id) { world.faults().apply({world.now_ms(), FaultKind::slow_disk, id, 0, 400}); }
-  void delay_links_of(std::uint32_t id) { world.network().links().slow_down(id, 40); }
+  void slow_down(std::uint32_t id) { fault::inject(world, fault::SlowDisk{ReplicaId(id), 400}); }
+  void delay_links_of(std::uint32_t id) {
+    fault::inject(world, fault::SetLinks{{{ReplicaId(id)}, {}, {.delay_ms = 40}}});
+  }
   // Sends one request after another for this long. Returns how long the last one took.
   std::uint64_t work_for(std::uint64_t ms) {
     std::uint64_t began = 0;
@@ -112,7 +115,7 @@ BOOST_AUTO_TEST_CASE(a_slow_raft_follower_campaigns_last) {
     const std::uint32_t first = group.leader(), slow = (first + step) % 3;
     group.slow_down(slow);
     group.work_for(5000);
-    group.world.faults().apply({group.world.now_ms(), FaultKind::slow_disk, slow, 0, 30});  // its ticks must not lag
+    fault::inject(group.world, fault::SlowDisk{ReplicaId(slow), 30});  // its ticks must not lag
     group.world.run_for(2000);
     group.world.host(first).crash();
     BOOST_TEST(group.leader() != slow);

@@ -8,7 +8,8 @@
 #include <set>
 
 #include "crypto/keys.hpp"
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
@@ -23,8 +24,8 @@ std::string rerun(std::uint64_t seed, const std::string& more) {
   return fmt::format("\nrerun: breakwater sim --seed {} {}", seed, more);
 }
 
-PlanOptions mixed(Profile profile = Profile::mixed) {
-  PlanOptions options;
+scenario::DrawOptions mixed(scenario::Profile profile = scenario::Profile::mixed) {
+  scenario::DrawOptions options;
   options.replicas = 0;
   options.profile = profile;
   return options;
@@ -41,8 +42,8 @@ struct Sums {
   }
 };
 
-void expect_clean(std::uint64_t seed, const Plan& plan, const std::string& more, Sums& sums) {
-  const RunResult outcome = run(plan);
+void expect_clean(std::uint64_t seed, const scenario::Scenario& plan, const std::string& more, Sums& sums) {
+  const RunResult outcome = scenario::run_under_oracles(plan);
   if (outcome.violation) {
     BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail
                         << rerun(seed, more));
@@ -57,14 +58,14 @@ BOOST_AUTO_TEST_SUITE(swarm)
 BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   Sums sums;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    expect_clean(seed, make_plan(seed, mixed()), "--replicas mixed", sums);
+    expect_clean(seed, scenario::draw_scenario(seed, mixed()), "--replicas mixed", sums);
   }
   // The faults must have taken effect, or the swarm proves nothing.
   BOOST_TEST(sums.moved > 100u);
-  for (const std::string_view name : kFaultNames) {
-    if (name == kFaultNames[static_cast<std::size_t>(FaultKind::isolate)]) continue;    // counted as a partition
-    if (name == kFaultNames[static_cast<std::size_t>(FaultKind::roll_back)]) continue;  // only under Raft
-    BOOST_TEST(sums.faults[std::string(name)] > 0u, name << " never took effect");
+  for (const fault::Fault& kind : fault::all_kinds()) {
+    const std::string name(fault::kind_of(kind).counter);
+    if (name.empty() || std::holds_alternative<fault::RollBack>(kind)) continue;  // that is only for Raft
+    BOOST_TEST(sums.faults[name] > 0u, name << " never took effect");
   }
   for (const char* name : {"message-lost", "message-repeated", "long-delay", "quorum-delayed", "message-clogged"}) {
     BOOST_TEST(sums.faults[name] > 100u, name << " hardly took effect");
@@ -80,7 +81,8 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
 BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   Sums sums;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
-    expect_clean(seed, make_plan(seed, mixed(Profile::colluders)), "--replicas mixed --profile colluders", sums);
+    expect_clean(seed, scenario::draw_scenario(seed, mixed(scenario::Profile::colluders)),
+                 "--replicas mixed --profile colluders", sums);
   }
   BOOST_TEST(sums.faults["slot-decided-twice"] > 5u);
 }
@@ -88,39 +90,42 @@ BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
 // Seed 3888: a replica that caught up behind a window full of votes exceeded the bound by one checkpoint's votes.
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   Sums sums;
-  for (const std::uint64_t seed : {3888u}) expect_clean(seed, make_plan(seed, mixed()), "--replicas mixed", sums);
-  PlanOptions flooded;  // former flooders of views kept ending the views of others
-  flooded.profile = Profile::intermittent;
+  for (const std::uint64_t seed : {3888u})
+    expect_clean(seed, scenario::draw_scenario(seed, mixed()), "--replicas mixed", sums);
+  scenario::DrawOptions flooded;  // former flooders of views kept ending the views of others
+  flooded.profile = scenario::Profile::intermittent;
   for (const std::uint64_t seed : {3191u, 4448u})
-    expect_clean(seed, make_plan(seed, flooded), "--profile intermittent", sums);
-  PlanOptions raft;  // the logs fork in an empty entry, and the audit must see that
+    expect_clean(seed, scenario::draw_scenario(seed, flooded), "--profile intermittent", sums);
+  scenario::DrawOptions raft;  // the logs fork in an empty entry, and the audit must see that
   raft.engine = "raft";
   raft.replicas = 3;
-  raft.profile = Profile::intermittent;
-  expect_clean(104, make_plan(104, raft), "--engine raft --profile intermittent", sums);
+  raft.profile = scenario::Profile::intermittent;
+  expect_clean(104, scenario::draw_scenario(104, raft), "--engine raft --profile intermittent", sums);
   // A false vote elected a leader that lacked a committed entry, and it led for ever.
-  expect_clean(9162, make_plan(9162, raft), "--engine raft --profile intermittent", sums);
+  expect_clean(9162, scenario::draw_scenario(9162, raft), "--engine raft --profile intermittent", sums);
 }
 
 BOOST_AUTO_TEST_CASE(brutal_worlds) {
   Sums sums;
   for (const std::uint64_t seed : testing::sampled_seeds(8)) {
-    expect_clean(seed, make_plan(seed, mixed(Profile::brutal)), "--replicas mixed --profile brutal", sums);
+    expect_clean(seed, scenario::draw_scenario(seed, mixed(scenario::Profile::brutal)),
+                 "--replicas mixed --profile brutal", sums);
   }
 }
 
 BOOST_AUTO_TEST_CASE(liars_come_and_go) {
   Sums sums;
   for (const std::uint64_t seed : testing::sampled_seeds(20)) {
-    PlanOptions options;
-    options.profile = Profile::intermittent;
-    expect_clean(seed, make_plan(seed, options), "--profile intermittent", sums);
+    scenario::DrawOptions options;
+    options.profile = scenario::Profile::intermittent;
+    expect_clean(seed, scenario::draw_scenario(seed, options), "--profile intermittent", sums);
   }
 }
 
 BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const RunResult outcome = run(make_plan(seed, mixed(Profile::calm)));
+    const RunResult outcome =
+        scenario::run_under_oracles(scenario::draw_scenario(seed, mixed(scenario::Profile::calm)));
     BOOST_TEST(!outcome.violation.has_value());
     BOOST_TEST(outcome.hand_overs > 0u, "seed " << seed);
     BOOST_TEST(outcome.other_view_changes == 0u, "seed " << seed);
@@ -132,11 +137,12 @@ BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
 std::set<std::string> outcomes_of_calm_worlds() {
   std::set<std::string> met;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    const Plan plan = make_plan(seed, mixed(Profile::calm));
+    const scenario::Scenario plan = scenario::draw_scenario(seed, mixed(scenario::Profile::calm));
     Cluster world(plan.options);
-    for (const PlannedCommand& planned : plan.commands) {
-      world.run_for(planned.at_ms - std::min(planned.at_ms, world.now_ms()));
-      world.clients().submit(planned.client, planned.command);
+    for (const scenario::Step& step : plan.steps) {
+      world.run_for(step.when.value - world.now_ms());
+      if (const auto* book = std::get_if<scenario::Book>(&step.action))
+        world.clients().submit(book->client.value, book->command);
     }
     BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
     for (std::size_t i = 0; i < world.clients().submissions(); ++i) {
@@ -169,13 +175,14 @@ BOOST_AUTO_TEST_CASE(the_commands_meet_the_rules_of_fencing) {
 BOOST_AUTO_TEST_CASE(twins) {
   Sums sums;
   for (std::uint64_t seed = 1; seed <= 16'384; seed += 293) {
-    PlanOptions options;
-    options.profile = Profile::twins;
+    scenario::DrawOptions options;
+    options.profile = scenario::Profile::twins;
     options.commands = 30;
-    expect_clean(seed, make_plan(seed, options), "--profile twins --commands 30", sums);
+    expect_clean(seed, scenario::draw_scenario(seed, options), "--profile twins --commands 30", sums);
   }
   for (std::uint64_t seed = 20'001; seed <= 20'010; ++seed) {
-    expect_clean(seed, make_plan(seed, mixed(Profile::twins)), "--profile twins --replicas mixed", sums);
+    expect_clean(seed, scenario::draw_scenario(seed, mixed(scenario::Profile::twins)),
+                 "--profile twins --replicas mixed", sums);
   }
   BOOST_TEST(sums.moved * 2 > sums.worlds);
 }
@@ -187,7 +194,8 @@ BOOST_AUTO_TEST_SUITE(simulator)
 BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
   RunResult previous;
   for (const std::uint64_t seed : testing::sampled_seeds(4)) {
-    const RunResult once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
+    const RunResult once = scenario::run_under_oracles(scenario::draw_scenario(seed, mixed())),
+                    again = scenario::run_under_oracles(scenario::draw_scenario(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);
     BOOST_TEST(once.faults == again.faults);
     BOOST_TEST(once.trace_hash != std::exchange(previous, once).trace_hash);
@@ -195,22 +203,21 @@ BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
 }
 
 // The canary: with a quorum of two, working checkers must object.
-Plan canary() {
-  Plan plan = make_plan(1, {});
+scenario::Scenario canary() {
+  scenario::Scenario plan = scenario::draw_scenario(1, {.byzantine = {{0, "equivocate"}}});
   plan.options.weakened_quorum = 2;
-  plan.options.byzantine = {{0, "equivocate"}};
   return plan;
 }
 
 BOOST_AUTO_TEST_CASE(the_canary_fails) {
-  const RunResult outcome = run(canary());
+  const RunResult outcome = scenario::run_under_oracles(canary());
   BOOST_REQUIRE(outcome.violation.has_value());
   BOOST_TEST(!outcome.violation->property.empty());
 }
 
 BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {
   std::size_t real = 0;
-  for (std::uint64_t seed = 1; seed <= 160; ++seed) real += make_plan(seed, mixed()).options.real_crypto;
+  for (std::uint64_t seed = 1; seed <= 160; ++seed) real += scenario::draw_scenario(seed, mixed()).options.real_crypto;
   BOOST_TEST(real == 10u);
 }
 

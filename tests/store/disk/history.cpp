@@ -5,7 +5,8 @@
 #include <stdexcept>
 
 #include "crypto/hash/digest.hpp"
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/support/assertions.hpp"
 
@@ -15,19 +16,18 @@ namespace {
 
 constexpr std::uint64_t kScriptMs = 8'000;
 
-sim::Plan script() {
-  sim::Plan plan;
-  plan.faults_end_ms = kScriptMs;
-  plan.options.view_change_timeout_ticks = 50;
-  plan.commands.push_back({0, 0, booking::Open{"V", "A", 200, {}}});
-  for (std::uint64_t i = 1; i < 200; ++i) {
-    const auto desk = static_cast<std::uint32_t>(1 + i % sim::kDesks);
-    plan.commands.push_back({i * 35, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i)}});
-  }
+scenario::Scenario script() {
+  using scenario::at_ms, scenario::Book;
+  sim::ClusterOptions options;
+  options.view_change_timeout_ticks = 50;
   // The first primary is away until there is a view change, and until it must fetch the state.
-  plan.faults.push_back({2'000, sim::FaultKind::isolate, 0, 0, 0});
-  plan.faults.push_back({6'500, sim::FaultKind::heal, 0, 0, 0});
-  return plan;
+  std::vector steps = {at_ms(2'000, fault::Isolate{ReplicaId(0)}), at_ms(6'500, fault::Heal{})};
+  steps.push_back(at_ms(0, Book{ClientId(0), booking::Open{"V", "A", 200, {}}}));
+  for (std::uint32_t i = 1; i < 200; ++i) {
+    const booking::Reserve reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i)};
+    steps.push_back(at_ms(i * 35ULL, Book{ClientId(1 + i % sim::kDesks), reserve}));
+  }
+  return scenario::timed_scenario(options, steps, kScriptMs);
 }
 
 std::expected<std::vector<Record>, StoreError> records_of(const Disk& disk) {
@@ -45,7 +45,7 @@ std::expected<std::vector<Record>, StoreError> records_of(const Disk& disk) {
 
 History make_history() {
   History made;
-  const sim::RunResult outcome = sim::run(script(), [&](sim::Cluster& world) {
+  const sim::RunResult outcome = scenario::run_under_oracles(script(), [&](sim::Cluster& world) {
     made.transactions.push_back(records_of(world.host(0).disk()).value());  // it has claimed its store already
     world.hooks().on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
       if (replica == 0) made.transactions.emplace_back(records.begin(), records.end());

@@ -6,14 +6,13 @@
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
-#include <tuple>
 
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
 using namespace breakwater;
-using sim::FaultKind;
 
 namespace {
 
@@ -33,9 +32,7 @@ std::ostream& operator<<(std::ostream& out, const Victim& victim) {
 const Victim kGroups[] = {{"pbft", 0}, {"raft", 0}};
 const Victim kVictims[] = {{"pbft", 0}, {"pbft", 2}, {"pbft", 3}, {"raft", 0}, {"raft", 2}};
 
-void in_order(std::vector<sim::FaultEvent>& faults) {
-  std::ranges::sort(faults, {}, [](const sim::FaultEvent& f) { return std::tuple(f.at_ms, f.kind, f.host); });
-}
+std::uint32_t replicas_of(std::string_view engine) { return engine == "raft" ? 3 : 4; }
 
 // Which replica is cut off, and when. In PBFT, cutting off the first primary forces a view change. In Raft the first
 // leader is random, so each replica is cut off in turn. The last replica misses too much to catch up slot by slot.
@@ -56,36 +53,33 @@ std::uint64_t command_ms(std::string_view engine, std::uint64_t i) {
   return last.from_ms + (i - kBefore) * (last.to_ms - last.from_ms) / (kCommands - kBefore);
 }
 
-sim::Plan script(std::string_view engine) {
-  sim::Plan plan;
-  plan.options.engine = engine;
-  plan.options.replicas = engine == "raft" ? 3 : 4;
-  plan.options.view_change_timeout_ticks = 50;
-  plan.options.view_change_timeout_cap_ticks = 800;
-  plan.options.snapshot_lag = 64;
-  if (engine == "pbft") plan.options.archive_retention = 64;  // else donors would send the missing slots
-  plan.faults_end_ms = kScriptMs;
-  plan.commands.push_back({0, 0, booking::Open{"V", "A", kCommands, {}}});
-  for (std::uint64_t i = 1; i < kCommands; ++i) {
-    const std::uint64_t booking = 1 + i / 2;
-    const auto desk = static_cast<std::uint32_t>(1 + booking % sim::kDesks);
-    const std::uint64_t at_ms = command_ms(engine, i);
-    if (i % 2 == 0)
-      plan.commands.push_back({at_ms, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)}});
-    else plan.commands.push_back({at_ms, desk, booking::Confirm{std::to_string(booking)}});
-  }
-  for (std::uint64_t at_ms = kFixMs; at_ms < kScriptMs; at_ms += kFixMs) {
-    for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
-      plan.faults.push_back({at_ms, FaultKind::disk_freed, id, 0, 0});
-    }
-    plan.faults.push_back({at_ms, FaultKind::restart, 0, 0, 0});
+// At one time, the steps of `more` come first.
+scenario::Scenario script(std::string_view engine, std::vector<scenario::Step> more = {}) {
+  using scenario::at_ms, scenario::Book;
+  sim::ClusterOptions options;
+  options.engine = engine;
+  options.replicas = replicas_of(engine);
+  options.view_change_timeout_ticks = 50;
+  options.view_change_timeout_cap_ticks = 800;
+  options.snapshot_lag = 64;
+  if (engine == "pbft") options.archive_retention = 64;  // else donors would send the missing slots
+
+  for (std::uint64_t ms = kFixMs; ms < kScriptMs; ms += kFixMs) {
+    more.push_back(at_ms(ms, fault::RestartAll{}));
+    for (std::uint32_t id = 0; id < options.replicas; ++id) more.push_back(at_ms(ms, fault::FreeDisk{ReplicaId(id)}));
   }
   for (const Absence& absence : absences(engine)) {
-    plan.faults.push_back({absence.from_ms, FaultKind::isolate, absence.id, 0, 0});
-    plan.faults.push_back({absence.to_ms, FaultKind::heal, 0, 0, 0});
+    more.push_back(at_ms(absence.from_ms, fault::Isolate{ReplicaId(absence.id)}));
+    more.push_back(at_ms(absence.to_ms, fault::Heal{}));
   }
-  in_order(plan.faults);
-  return plan;
+  more.push_back(at_ms(0, Book{ClientId(0), booking::Open{"V", "A", kCommands, {}}}));
+  for (std::uint32_t i = 1; i < kCommands; ++i) {
+    const std::uint32_t number = 1 + i / 2;
+    booking::Command command = booking::Confirm{std::to_string(number)};
+    if (i % 2 == 0) command = booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number)};
+    more.push_back(at_ms(command_ms(engine, i), Book{ClientId(1 + number % sim::kDesks), command}));
+  }
+  return scenario::timed_scenario(options, std::move(more), kScriptMs);
 }
 
 // The victim's disk and network calls when the script runs without a fault.
@@ -99,7 +93,7 @@ Calls calls_of(const Victim& victim) {
   Calls calls;
   sim::Cluster* world = nullptr;
   std::uint64_t before = 0;  // calls during startup, before the script
-  const sim::RunResult outcome = sim::run(script(victim.engine), [&](sim::Cluster& cluster) {
+  const sim::RunResult outcome = scenario::run_under_oracles(script(victim.engine), [&](sim::Cluster& cluster) {
     world = &cluster;
     before = cluster.host(victim.id).condition().commits;
     cluster.hooks().on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
@@ -122,19 +116,26 @@ Calls calls_of(const Victim& victim) {
 }
 
 // False if the fault never happened, because the victim made fewer than k calls of that kind.
-bool holds_with(const Victim& victim, FaultKind kind, std::uint64_t k) {
-  sim::Plan plan = script(victim.engine);
-  plan.faults.insert(plan.faults.begin(), {0, kind, victim.id, 0, k});
-  const sim::RunResult outcome = sim::run(plan);
+template <class F>
+bool holds_with(const Victim& victim, std::uint64_t k) {
+  const sim::RunResult outcome =
+      scenario::run_under_oracles(script(victim.engine, {scenario::at_ms(0, F{ReplicaId(victim.id), k})}));
   if (outcome.violation) {
     BOOST_ERROR(victim << ", k = " << k << ": " << outcome.violation->property << ": " << outcome.violation->detail);
   }
-  return outcome.faults.contains(sim::kFaultNames[static_cast<std::size_t>(kind)]);
+  return outcome.faults.contains(F::kKind.counter);
 }
 
-void at_every(const Victim& victim, FaultKind kind, std::uint64_t count, std::uint64_t stride) {
+void expect_all_hold_at_commit(const Victim& victim, std::uint64_t k) {
+  BOOST_TEST(holds_with<fault::CrashAtCommit>(victim, k));
+  BOOST_TEST(holds_with<fault::SyncError>(victim, k));
+  BOOST_TEST(holds_with<fault::DiskFull>(victim, k));
+}
+
+template <class F>
+void at_every(const Victim& victim, std::uint64_t count, std::uint64_t stride) {
   for (const std::uint64_t k : testing::sampled_below(count, stride, victim.id))
-    BOOST_TEST(holds_with(victim, kind, k), victim << ", k = " << k << ": the fault did not happen");
+    BOOST_TEST(holds_with<F>(victim, k), victim << ", k = " << k << ": the fault did not happen");
 }
 
 }  // namespace
@@ -143,29 +144,29 @@ BOOST_AUTO_TEST_SUITE(every_k)
 
 // A kill before the k-th send also covers a kill after the previous send, or after the transaction between the two.
 BOOST_DATA_TEST_CASE(hazard_21_kill_before_every_send_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_send, calls_of(victim).sends, 193);
+  at_every<fault::CrashAtSend>(victim, calls_of(victim).sends, 193);
 }
 
 BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::crash_at_commit, calls_of(victim).commits, 127);
+  at_every<fault::CrashAtCommit>(victim, calls_of(victim).commits, 127);
 }
 
 // Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
   for (const std::uint64_t seed : testing::sampled_seeds(10)) {
     Random random(seed);
-    sim::Plan plan = script(group.engine);
-    plan.options.seed = seed;
+    std::vector<scenario::Step> steps;
     for (int times = 0; times < 3; ++times) {
-      const std::uint64_t at_ms = random.below(kScriptMs);
-      for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
-        const FaultKind kind = random.percent(50) ? FaultKind::crash_at_commit : FaultKind::sync_error;
-        plan.faults.push_back({at_ms, kind, id, 0, random.below(4)});
+      const std::uint64_t ms = random.below(kScriptMs);
+      for (ReplicaId id(0); id.value < replicas_of(group.engine); id = id.next()) {
+        if (random.percent(50)) steps.push_back(scenario::at_ms(ms, fault::CrashAtCommit{id, random.below(4)}));
+        else steps.push_back(scenario::at_ms(ms, fault::SyncError{id, random.below(4)}));
       }
-      plan.faults.push_back({at_ms + random.below(200), FaultKind::kill_all, 0, 0, 0});
+      steps.push_back(scenario::at_ms(ms + random.below(200), fault::KillAll{}));
     }
-    in_order(plan.faults);
-    const sim::RunResult outcome = sim::run(plan);
+    scenario::Scenario plan = script(group.engine, steps);
+    plan.options.seed = seed;
+    const sim::RunResult outcome = scenario::run_under_oracles(plan);
     if (outcome.violation) {
       BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }
@@ -176,22 +177,22 @@ BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
 // Two cases: nothing is written, or everything is written but the sync reports a failure.
 BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_transaction_of_a_script, kVictims, victim) {
   const std::uint64_t count = calls_of(victim).commits;
-  at_every(victim, FaultKind::commit_error, count, 167);
-  at_every(victim, FaultKind::sync_error, count, 127);
+  at_every<fault::CommitError>(victim, count, 167);
+  at_every<fault::SyncError>(victim, count, 127);
 }
 
 BOOST_DATA_TEST_CASE(hazard_25_full_disk_at_every_transaction_of_a_script, kVictims, victim) {
-  at_every(victim, FaultKind::disk_full, calls_of(victim).commits, 127);
+  at_every<fault::DiskFull>(victim, calls_of(victim).commits, 127);
 }
 
 // All disks are full. Every replica pauses, none dies, and all continue later.
 BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
   for (const std::uint64_t k : testing::sampled_below(100, 40)) {
-    sim::Plan plan = script(group.engine);
-    for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
-      plan.faults.insert(plan.faults.begin(), {0, FaultKind::disk_full, id, 0, k});
-    }
-    const sim::RunResult outcome = sim::run(plan);
+    std::vector<scenario::Step> steps;
+    for (ReplicaId id(0); id.value < replicas_of(group.engine); id = id.next())
+      steps.push_back(scenario::at_ms(0, fault::DiskFull{id, k}));
+    const scenario::Scenario plan = script(group.engine, steps);
+    const sim::RunResult outcome = scenario::run_under_oracles(plan);
     if (outcome.violation) {
       BOOST_ERROR("k = " << k << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }
@@ -201,20 +202,13 @@ BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
 
 BOOST_DATA_TEST_CASE(hazard_27_crash_in_mid_checkpoint, kVictims, victim) {
   const std::vector<std::uint64_t> checkpoints = calls_of(victim).checkpoints;
-  for (const std::uint64_t i : testing::sampled_below(checkpoints.size(), 5)) {
-    for (const FaultKind kind : {FaultKind::crash_at_commit, FaultKind::sync_error, FaultKind::disk_full}) {
-      BOOST_TEST(holds_with(victim, kind, checkpoints[i]));
-    }
-  }
+  for (const std::uint64_t i : testing::sampled_below(checkpoints.size(), 5))
+    expect_all_hold_at_commit(victim, checkpoints[i]);
 }
 
 BOOST_DATA_TEST_CASE(hazard_27_crash_in_mid_transfer_of_a_script, kGroups, group) {
   const Victim away{group.engine, absences(group.engine).back().id};
-  for (const std::uint64_t k : calls_of(away).transfer) {
-    for (const FaultKind kind : {FaultKind::crash_at_commit, FaultKind::sync_error, FaultKind::disk_full}) {
-      BOOST_TEST(holds_with(away, kind, k));
-    }
-  }
+  for (const std::uint64_t k : calls_of(away).transfer) expect_all_hold_at_commit(away, k);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -2,6 +2,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -40,8 +41,8 @@ struct Group : Fixture {
     return answered();
   }
   void close(std::uint32_t a, std::uint32_t b) {
-    network().links().cut({a, b});
-    network().links().cut({b, a});
+    fault::inject(*this, fault::CutLink{ReplicaId(a), ReplicaId(b)});
+    fault::inject(*this, fault::CutLink{ReplicaId(b), ReplicaId(a)});
   }
   void close_all_of(std::uint32_t a) {
     for (std::uint32_t b = after(a); b != a; b = after(b)) close(a, b);
@@ -52,7 +53,7 @@ struct Group : Fixture {
     for (int i = 0; i < 30; ++i) {
       close_links();
       run_for(100);
-      network().heal_links();
+      network().links().state.heal();
       run_for(200);
       BOOST_REQUIRE(books());
     }
@@ -101,7 +102,7 @@ BOOST_DATA_TEST_CASE(without_closed_links_only_a_hand_over_saves_the_timeout, kE
     options.hands_over = hands_over;
     Group group(options);
     const std::uint32_t old = group.leader().value();
-    group.faults().apply({.kind = sim::FaultKind::crash, .host = old});
+    fault::inject(group, fault::Crash{ReplicaId(old)});
     BOOST_TEST(group.replaces(old) == hands_over);
     BOOST_TEST(group.books());
   }
@@ -125,7 +126,7 @@ BOOST_DATA_TEST_CASE(a_restarting_proxy_of_all_links_ends_no_view_though_the_lea
   const auto restart_proxy = [&] {
     for (std::uint32_t id = 0; id < 4; ++id) group.close_all_of(id);
     group.run_for(50);
-    group.network().heal_links();
+    group.network().links().state.heal();
     group.close_all_of(leader);
   };
   BOOST_TEST(group.flap(restart_proxy) == 0u);

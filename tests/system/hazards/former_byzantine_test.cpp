@@ -16,10 +16,10 @@ sim::ClusterOptions where_all_may_lie() {
 }
 
 void lie_under_load(Fixture& fixture, const Ids& liars, const std::string& strategy) {
-  for (const std::uint32_t id : liars) fixture.faults().set_strategy(id, strategy);
+  for (const std::uint32_t id : liars) fixture.faults().set_strategy(ReplicaId(id), strategy);
   for (std::uint32_t i = 0; i < 50; ++i, fixture.run_for(100))
     fixture.reserve(1 + i % 16, fixture.clients().submissions());
-  for (const std::uint32_t id : liars) fixture.faults().set_strategy(id, "");
+  for (const std::uint32_t id : liars) fixture.faults().set_strategy(ReplicaId(id), "");
 }
 
 // A restart would forget some of the lies, so each replica is only cut off.

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/results.hpp"
+#include "lab/fault/fault.hpp"
 #include "replica/superseded_history.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/reconfig_cluster.hpp"
@@ -87,7 +88,7 @@ BOOST_DATA_TEST_CASE(hazard_41_across_a_restart_from_a_checkpoint, kEngines, eng
   Story story(engine, Holder::network);
   story.begin();
   story.pass_checkpoint();
-  story.faults().apply({story.now_ms(), sim::FaultKind::kill_all});
+  fault::inject(story, fault::KillAll{});
   BOOST_TEST(story.end() == "A-1");
 }
 

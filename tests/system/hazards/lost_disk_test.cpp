@@ -1,6 +1,7 @@
 // A replica loses its disk (hazard 19), or checks after a restart whether it did.
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -18,8 +19,8 @@ static void equivocate_around_a_loss(Fixture& fixture, bool forgets) {
     ++branch;
     fixture.split({{0, first, second}});
     if (branch == 2) {
-      fixture.faults().apply({.kind = sim::FaultKind::wipe_disk, .host = 2});
-      if (forgets) fixture.faults().restart_with_amnesia(2);
+      fault::inject(fixture, fault::WipeDisk{ReplicaId(2)});
+      if (forgets) fixture.faults().restart(ReplicaId(2), true);
       fixture.run_for(3000);  // it fetches slot 1 again
     }
     const BatchPtr batch = fixture.batch({fixture.reserve_request(branch, 1, 100 + branch)});

@@ -1,6 +1,7 @@
 // Primaries that lie, stay silent, delay or censor (hazards 1 to 6 of the table in docs/testing.md).
 #include <boost/test/unit_test.hpp>
 
+#include "lab/fault/fault.hpp"
 #include "pbft/messages.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
@@ -113,7 +114,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
     fixture.open(8000);
     std::uint64_t served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {
-      fixture.faults().apply({fixture.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
+      fault::inject(fixture, fault::Pause{ReplicaId(2), 1000});
       for (const std::uint64_t end = fixture.now_ms() + 2'500; fixture.now_ms() < end; served += 4) {
         for (std::uint32_t client = 1; client < 5; ++client) fixture.reserve(client, 300 + served + client);
         BOOST_TEST_REQUIRE(fixture.answered());

@@ -22,8 +22,8 @@ ClusterOptions raft_group(Strategies strategies, std::uint32_t replicas, std::ui
   return options;
 }
 
-PlanOptions raft_worlds(std::uint32_t replicas, Profile profile) {
-  PlanOptions options;
+scenario::DrawOptions raft_worlds(std::uint32_t replicas, scenario::Profile profile) {
+  scenario::DrawOptions options;
   options.engine = "raft";
   options.replicas = replicas;
   options.profile = profile;
@@ -97,11 +97,12 @@ std::set<booking::BookingId> RaftFixture::buyers_of(const std::string& suite) {
   return buyers;
 }
 
-std::uint64_t first_seed_that_violates(const std::string& property, const Strategies& strategies, Profile profile) {
-  PlanOptions options = raft_worlds(3, profile);
+std::uint64_t first_seed_that_violates(const std::string& property, const Strategies& strategies,
+                                       scenario::Profile profile) {
+  scenario::DrawOptions options = raft_worlds(3, profile);
   options.byzantine = strategies;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
-    const auto violation = run(make_plan(seed, options)).violation;
+    const auto violation = scenario::run_under_oracles(scenario::draw_scenario(seed, options)).violation;
     if (!violation || violation->property != property) continue;
     BOOST_TEST_MESSAGE(property << " at seed " << seed << ": " << violation->detail);
     return seed;
@@ -109,26 +110,25 @@ std::uint64_t first_seed_that_violates(const std::string& property, const Strate
   return 0;
 }
 
-void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas, bool bad_network) {
+void expect_worlds_hold(const std::vector<fault::Fault>& kinds, std::uint32_t replicas, bool bad_network) {
   const std::uint64_t seeds = testing::by_tier(30, 60);
   std::uint64_t took_effect = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    Plan plan = make_plan(seed, raft_worlds(replicas, Profile::brutal));
-    std::erase_if(plan.faults, [&](const FaultEvent& fault) {
-      const bool ends =
-          fault.kind == FaultKind::restart || fault.kind == FaultKind::heal || fault.kind == FaultKind::disk_freed;
-      return !ends && !kinds.contains(fault.kind);
+    scenario::Scenario plan = scenario::draw_scenario(seed, raft_worlds(replicas, scenario::Profile::brutal));
+    std::erase_if(plan.steps, [&](const scenario::Step& step) {
+      const bool ends = step.as<fault::RestartAll>() || step.as<fault::Heal>() || step.as<fault::FreeDisk>() ||
+                        step.as<fault::Recover>();
+      return step.fault() && !ends && std::ranges::count(kinds, step.fault()->index(), &fault::Fault::index) == 0;
     });
     ClusterOptions& o = plan.options;
     o.quorum_delay_ms = 0;
     if (!bad_network) o.drop_percent = o.duplicate_percent = o.tail_percent = 0;
-    const RunResult outcome = run(plan);
+    const RunResult outcome = scenario::run_under_oracles(plan);
     if (outcome.violation) {
       BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }
-    for (FaultKind kind : kinds) {
-      if (kind == FaultKind::isolate) kind = FaultKind::split;  // an isolation is counted as a split
-      const auto count = outcome.faults.find(kFaultNames[static_cast<std::size_t>(kind)]);
+    for (const fault::Fault& kind : kinds) {
+      const auto count = outcome.faults.find(fault::kind_of(kind).counter);
       took_effect += count == outcome.faults.end() ? 0 : count->second;
     }
   }

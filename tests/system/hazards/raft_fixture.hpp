@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "lab/raft/oracles.hpp"
-#include "lab/sim/run.hpp"
+#include "lab/scenario/draw/draw.hpp"
+#include "lab/scenario/simulate.hpp"
 #include "raft/messages.hpp"
 
 namespace breakwater::hazards {
@@ -42,10 +43,10 @@ class RaftFixture {
 
 // The first of 1,000 seeds whose world of three replicas violates `property`, or 0 if there is none.
 std::uint64_t first_seed_that_violates(const std::string& property, const Strategies& strategies,
-                                       sim::Profile profile = sim::Profile::calm);
+                                       scenario::Profile profile = scenario::Profile::calm);
 
 // Runs swarm worlds without liars, in which only these kinds of fault begin and end. Fails the test case if a property
 // is violated, or if no fault took effect.
-void expect_worlds_hold(const std::set<sim::FaultKind>& kinds, std::uint32_t replicas, bool bad_network = false);
+void expect_worlds_hold(const std::vector<fault::Fault>& kinds, std::uint32_t replicas, bool bad_network = false);
 
 }  // namespace breakwater::hazards

@@ -1,7 +1,8 @@
 // What could go wrong where one configuration ends and the next begins.
 #include "crypto/batch.hpp"
+#include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/rosters.hpp"
-#include "lab/sim/plan/plan_changes.hpp"
+#include "lab/sim/reconfiguration_schedule.hpp"
 #include "raft/messages.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "tests/support/assertions.hpp"
@@ -43,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_newcomer_that_misses_the_certificate_asks_the_members_of_
     world.network().filter([](ReplicaId, ReplicaId, const Message& m) { return chain_body<EndVote>(m) == nullptr; });
     if (!has_last_slot) late.pause(10 * ReconfigCluster::kTimeoutMs);
     world.ask_group(reconfigure);
-    BOOST_REQUIRE(!has_last_slot || world.soon([&] { return late.replica().group().end().has_value(); }));
+    if (has_last_slot) BOOST_REQUIRE(world.soon([&] { return late.replica().group().end().has_value(); }));
     late.pause(10 * ReconfigCluster::kTimeoutMs);
     world.network().stall([&](sim::Party& dialer, sim::Party&) { return &dialer == &late; });
     world.network().heal();
@@ -94,7 +95,7 @@ BOOST_AUTO_TEST_CASE(liars_and_a_late_member_cannot_revive_a_configuration) {
     BOOST_TEST(std::ranges::count(world.host(id).key_ring().signing_keys(), first.member(ReplicaId(id))->key) == 0);
   }
   BOOST_TEST(world.clients().chain_of(9).reconfigurations().empty());
-  world.faults().apply({.kind = sim::FaultKind::leak_keys});
+  fault::inject(world, fault::LeakKeys{});
   world.run_for(10);
   BOOST_TEST(world.clients().chain_of(9).reconfigurations().empty());
   BOOST_TEST(world.host(2).rejected(RejectReason::bad_certificate) == 1u);
@@ -114,7 +115,7 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
     if (trial / 2 % 2 == 0) world.host(victim).condition().fail_commit(step);
     else world.host(victim).condition().crash_before_send(step);
     BOOST_TEST(world.soon([&] { return !world.host(victim).is_up() || world.all_answered(); }));
-    world.faults().end();
+    world.faults().recover();
     BOOST_REQUIRE(world.soon([&] { return world.all_answered() && world.group_changes().has_begun(); }));
     BOOST_TEST(world.group().history().latest().base == world.clients().submission(ordered).sequence);
     BOOST_TEST(world.clients().submission(sale).sequence > world.clients().submission(ordered).sequence);
@@ -405,7 +406,7 @@ BOOST_AUTO_TEST_CASE(the_primarys_disk_dies_at_any_moment_of_a_change_of_keys) {
       const std::uint32_t primary = world.leader();
       world.group_changes().start({.replaces_lost = false});
       world.run_for(after_ms);
-      world.faults().apply({.kind = sim::FaultKind::wipe_disk, .host = primary});
+      fault::inject(world, fault::WipeDisk{ReplicaId(primary)});
       BOOST_TEST(world.host(primary).condition().is_lost);
       BOOST_TEST(world.soon([&] { return world.group_changes().are_done(); }));
       world.check_safe_and_live();

@@ -132,7 +132,7 @@ class AttackRun {
     load_.begin(kHonestCallsInFlight);
     if (attack_.byzantine == Byzantine::backup || attack_.byzantine == Byzantine::impersonated)
       byzantine_ = cluster_.quorums().ids().back();
-    if (attack_.byzantine == Byzantine::impersonated) group_.apply(scenario::Crash{*byzantine_});
+    if (attack_.byzantine == Byzantine::impersonated) group_.inject(fault::Crash{*byzantine_});
     if (!attack_.make_attacker) return;
     attacker_.emplace(attack_, cluster_);
     await([&] { return attacker_->is_ready(); }, "the attacker did not get ready");

@@ -62,9 +62,9 @@ class Host::Plugin final : public FaultyNode {
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     HostCondition& condition = owner_.condition_;
     ++condition.sends;
-    if (condition.sends_left && (*condition.sends_left)-- == 0) {
+    if (condition.count_send()) {
       condition.is_dying = true;
-      context_.took_effect(FaultKind::crash_at_send);
+      context_.count("crash-at-send");
     }
     if (condition.is_dying) return;
 
@@ -132,14 +132,14 @@ Host::Host(ReplicaId id, Context& context, Group& group, Network& network)
       random_(context.options.seed * Quorums::kIdLimit + endpoint_.index),
       signer_(group.crypto(), {SignerRole::replica, id.value}),
       keys_(group.id(), id.value, !is_off_, [this] {
-        const bool may_die = condition_.commits_left && condition_.commit_fault == FaultKind::crash_at_commit;
-        if (may_die && (*condition_.commits_left)-- == 0) {
+        if (condition_.commit_failure == CommitFailure::crash && condition_.count_commit()) {
           condition_.is_dying = true;
-          context_.took_effect(FaultKind::crash_at_commit);
+          context_.count(name_of(CommitFailure::crash));
         }
         return !condition_.is_dying;
       }) {
   faults_->time_ms = [this] { return context_.now_ms(); };
+  condition_.true_time_us = [this] { return kEpochUs + 1000 * context_.now_ms(); };
   faulty_disk_.on_sync = [this](std::chrono::nanoseconds time) {
     spend(time);
     process_->metrics.synced(time);
@@ -208,7 +208,7 @@ bool Host::start() {
 
 std::expected<void, std::string> Host::start_process() {
   const auto wall = [this] {
-    const AgreedTime time(condition_.wall_clock_us(now_ms()));
+    const AgreedTime time(condition_.wall_clock_us(kEpochUs + 1000 * now_ms()));
     if (Observer* const observer = context_.observer_of(id())) observer->reads_clock(time);
     return std::chrono::system_clock::time_point(std::chrono::microseconds(time.value));
   };
@@ -296,7 +296,7 @@ void Host::report_start() {
 void Host::revive() {
   if (is_up() && process_->is_stopping) crash();
   if (is_up() || is_free() || start()) return;
-  if (!disk_->is_full()) stop(refusal_);
+  if (!condition_.is_disk_full) stop(refusal_);
 }
 
 bool Host::try_restart() {
@@ -305,11 +305,15 @@ bool Host::try_restart() {
   return start();
 }
 
+void Host::wipe_disk() {
+  disk_->wipe();
+  condition_.is_disk_full = false;
+}
+
 void Host::join(const Chain& chain) {
   BW_ASSERT(is_free());
   context_.note(fmt::format("newcomer {}", index()));
-  disk_->wipe();
-  disk_->set_full(false);
+  wipe_disk();
   keys_.replace_host();
   known_ = chain;
   condition_.is_lost = is_off_ = false;
@@ -435,12 +439,7 @@ void Host::stop(const std::string& why) {
 }
 
 void Host::end_faults() {
-  condition_.sends_left.reset();
-  condition_.commits_left.reset();
-  disk_->set_full(false);
-  condition_.sync_ms = 0;
-  condition_.clock_skew_us = 0;
-  condition_.frozen_at_us.reset();
+  condition_.end_faults();
   resume();
   revive();
 }

@@ -6,7 +6,7 @@
 
 #include "core/assert.hpp"
 #include "lab/sim/cluster/host/chain_falsifier.hpp"
-#include "lab/sim/cluster/host/faulty_disk.hpp"
+#include "lab/sim/cluster/host/host_disk.hpp"
 #include "net/codec/client.hpp"
 #include "node/environment.hpp"
 
@@ -31,6 +31,7 @@ class Host final : public Party, private Environment {
   void hand_over_and_crash();  // a leader first runs on for a moment. The caller guarantees that the process is up.
   bool try_restart();          // like start(), with a line in the trace. The caller guarantees that it is down.
   void restart() { BW_ASSERT(try_restart()); }
+  void wipe_disk();
   // Starts an unused host as a new member: with an empty store, new keys, and this chain.
   void join(const Chain& chain);
   // Copies a newer cluster.toml to this host, and restarts its process.
@@ -117,7 +118,7 @@ class Host final : public Party, private Environment {
   Random random_;
   const std::shared_ptr<adversary::ReplicaFaults> faults_ = std::make_shared<adversary::ReplicaFaults>(id());
   std::unique_ptr<MemoryDisk> disk_ = std::make_unique<MemoryDisk>();
-  FaultyDisk faulty_disk_{context_, endpoint_, condition_, *disk_};
+  HostDisk faulty_disk_{context_, endpoint_, condition_, *disk_};
   FakeSigner signer_;
   MemoryKeyRing keys_;
   ChainFalsifier falsifier_{context_, group_, endpoint_, keys_};

@@ -9,7 +9,7 @@
 
 using namespace breakwater;
 using namespace breakwater::hazards;
-using sim::Profile;
+using scenario::Profile;
 
 BOOST_AUTO_TEST_SUITE(raft_breaks)
 
@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_10_raft_two_votes_elect_two_leaders) {
-  BOOST_TEST(first_seed_that_violates("election-safety", {{1, "double-vote"}}, Profile::brutal) > 0u);
+  BOOST_TEST(first_seed_that_violates("election-safety", {{1, "double-vote"}}, scenario::Profile::brutal) > 0u);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_11_raft_elects_who_lacks_committed_entries) {
@@ -115,11 +115,11 @@ BOOST_AUTO_TEST_CASE(hazard_13_raft_follows_a_leader_that_nobody_elected) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_13_raft_gives_up_committed_entries_to_it) {
-  BOOST_TEST(first_seed_that_violates("leader-completeness", {{2, "bad-new-view"}}, Profile::brutal) > 0u);
+  BOOST_TEST(first_seed_that_violates("leader-completeness", {{2, "bad-new-view"}}, scenario::Profile::brutal) > 0u);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_18_raft_twins_vote_twice) {
-  BOOST_TEST(first_seed_that_violates("election-safety", {}, Profile::twins) > 0u);
+  BOOST_TEST(first_seed_that_violates("election-safety", {}, scenario::Profile::twins) > 0u);
 }
 
 // The client believes the one replica that answers, although the reported result was never executed.

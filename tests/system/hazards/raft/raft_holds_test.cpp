@@ -9,7 +9,6 @@
 
 using namespace breakwater;
 using namespace breakwater::hazards;
-using sim::FaultKind;
 
 BOOST_AUTO_TEST_SUITE(raft_holds)
 
@@ -76,18 +75,16 @@ BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
 }
 
 BOOST_AUTO_TEST_CASE(hazard_21_raft_killed_between_persist_and_send) {
-  expect_worlds_hold({FaultKind::crash, FaultKind::crash_at_send, FaultKind::crash_at_commit}, 3);
+  expect_worlds_hold({fault::Crash{}, fault::CrashAtSend{}, fault::CrashAtCommit{}}, 3);
 }
 
-BOOST_AUTO_TEST_CASE(hazard_22_raft_power_loss) {
-  expect_worlds_hold({FaultKind::kill_all, FaultKind::crash_at_commit}, 3);
-}
+BOOST_AUTO_TEST_CASE(hazard_22_raft_power_loss) { expect_worlds_hold({fault::KillAll{}, fault::CrashAtCommit{}}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_23_raft_failed_commit_stops_the_replica) {
-  expect_worlds_hold({FaultKind::commit_error, FaultKind::sync_error}, 3);
+  expect_worlds_hold({fault::CommitError{}, fault::SyncError{}}, 3);
 }
 
-BOOST_AUTO_TEST_CASE(hazard_25_raft_full_disk_pauses_the_replica) { expect_worlds_hold({FaultKind::disk_full}, 3); }
+BOOST_AUTO_TEST_CASE(hazard_25_raft_full_disk_pauses_the_replica) { expect_worlds_hold({fault::DiskFull{}}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_28_raft_even_split) {
   RaftFixture fixture({}, 4);
@@ -101,17 +98,17 @@ BOOST_AUTO_TEST_CASE(hazard_28_raft_even_split) {
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
-BOOST_AUTO_TEST_CASE(hazard_29_raft_one_way_links) { expect_worlds_hold({FaultKind::one_way}, 3); }
+BOOST_AUTO_TEST_CASE(hazard_29_raft_one_way_links) { expect_worlds_hold({fault::CutLink{}}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_30_raft_drops_duplicates_reorders_replays) {
-  expect_worlds_hold({FaultKind::replay_old, FaultKind::clog, FaultKind::swizzle}, 3, true);
+  expect_worlds_hold({fault::Replay{}, fault::Clog{}, fault::Swizzle{}}, 3, true);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_32_raft_skewed_clocks) {
-  expect_worlds_hold({FaultKind::skew_clock, FaultKind::freeze_clock}, 3);
+  expect_worlds_hold({fault::SkewClock{}, fault::FreezeClock{}}, 3);
 }
 
-BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_hold({FaultKind::byzantine_client}, 3); }
+BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_hold({fault::LyingClient{}}, 3); }
 
 BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   RaftFixture fixture;
@@ -130,9 +127,9 @@ BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
-BOOST_AUTO_TEST_CASE(hazard_39_raft_stale_leader_returns) { expect_worlds_hold({FaultKind::isolate}, 3); }
+BOOST_AUTO_TEST_CASE(hazard_39_raft_stale_leader_returns) { expect_worlds_hold({fault::Isolate{}}, 3); }
 
-BOOST_AUTO_TEST_CASE(hazard_40_raft_minority_side) { expect_worlds_hold({FaultKind::split}, 5); }
+BOOST_AUTO_TEST_CASE(hazard_40_raft_minority_side) { expect_worlds_hold({fault::Split{}}, 5); }
 
 // A follower erases executed entries at a checkpoint. A rollback just afterwards must not make that look like a loss.
 BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_false_alarm) {
@@ -141,7 +138,7 @@ BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_fals
     RaftFixture fixture;
     fixture.open();
     const std::uint32_t follower = fixture.world.host(2).status().role == ReplicaRole::follower ? 2 : 1;
-    fixture.world.faults().apply({fixture.world.now_ms(), FaultKind::roll_back, follower, 0, ms});
+    fault::inject(fixture.world, fault::RollBack{ReplicaId(follower), ms});
     for (std::uint32_t i = 1; i <= 50; ++i) {
       fixture.reserve(1, 100 + i);
       fixture.world.run_for(25);
@@ -174,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_gets_a_snapshot_after_a_rollback_leads_with
   fixture.open();
   const std::uint32_t follower = world.host(2).status().role == ReplicaRole::follower ? 2 : 1;
   const std::uint64_t start_ms = world.now_ms();
-  world.faults().apply({start_ms, FaultKind::roll_back, follower, 0, 2000});
+  fault::inject(world, fault::RollBack{ReplicaId(follower), 2000});
   sell(20);
   world.run_for(start_ms + 1900 - world.now_ms());
   world.network().isolate(follower);

@@ -1,0 +1,170 @@
+#include "charts/plot.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "charts/figure.hpp"
+
+namespace breakwater::charts {
+
+namespace {
+
+using Anchor = Svg::Anchor;
+
+constexpr double kTextLine = 18;
+
+// An axis with ticks at round numbers. It cuts off very long error bars, so that they do not squeeze the points.
+class Scale {
+ public:
+  Scale(const Plot& plot, Range CurvePoint::* coordinate, const std::vector<Span>& spans, bool is_logarithmic,
+        double at_least)
+      : is_logarithmic_(is_logarithmic) {
+    constexpr double kMaxBar = 1.5, kSmallest = 1e-3, kLargest = 1e12;
+    double low = kLargest, high = kSmallest;
+    const auto include = [&](const Range& range) {
+      if (range.value < kSmallest || range.value > kLargest) return;
+      low = std::min(low, std::clamp(range.low, range.value / kMaxBar, range.value));
+      high = std::max(high, std::clamp(range.high, range.value, range.value * kMaxBar));
+    };
+    for (const Curve& curve : plot.curves) {
+      for (const CurvePoint& point : curve.points) include(point.*coordinate);
+    }
+    for (const Span& span : spans) include({span.to});
+    high = std::clamp(at_least, high, kLargest);
+    if (is_logarithmic) add_logarithmic_ticks(std::min(low, high), high);
+    else add_linear_ticks(0.99 * high);  // ignore a tiny overshoot, as at the end of a timeline
+  }
+
+  // Returns the position of `value` along the axis, from 0 to 1.
+  double at(double value) const {
+    const double first = ticks_.front(), last = ticks_.back(), inside = std::clamp(value, first, last);
+    return is_logarithmic_ ? std::log(inside / first) / std::log(last / first) : inside / last;
+  }
+  const std::vector<double>& ticks() const { return ticks_; }
+  // Whether a tick gets no label. If there are many, only the powers of ten have one, or every other tick.
+  bool is_minor(double tick) const {
+    if (ticks_.size() <= 7) return false;
+    return is_logarithmic_ ? !label_of(tick).contains('1') : std::llround(tick / ticks_[1]) % 2 == 1;
+  }
+  static std::string label_of(double tick) { return tick < 10 ? fmt::format("{:g}", tick) : whole(tick); }
+
+ private:
+  void add_logarithmic_ticks(double low, double high) {
+    const auto is_complete = [&] { return ticks_.size() > 1 && ticks_.back() >= high; };
+    for (int power = static_cast<int>(std::floor(std::log10(low))); !is_complete(); ++power) {
+      for (const double times : {1, 2, 5}) {
+        const double tick = times * std::pow(10, power);
+        if (tick <= low) ticks_.clear();
+        if (!is_complete()) ticks_.push_back(tick);
+      }
+    }
+  }
+
+  void add_linear_ticks(double high) {
+    constexpr double kMaxSteps = 8;
+    const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
+    double step = 10 * unit;
+    for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;
+    if (high > 1.5) step = std::max(step, 1.0);  // whole steps, for counts such as f
+    for (int i = 0; i < 2 || ticks_.back() < high; ++i) ticks_.push_back(i * step);
+  }
+
+  bool is_logarithmic_;
+  std::vector<double> ticks_;  // at least two
+};
+
+// Writes `gap` pixels to the right of `x`, unless `x` is beyond `last_x`.
+void write_beside(Svg& svg, double x, double y, const std::string& text, const std::string& css, double last_x,
+                  double gap) {
+  const bool is_left = x > last_x;
+  svg.text(x, y, text, is_left ? Anchor::end : Anchor::start, "halo bold " + css, is_left ? -6 : gap);
+}
+
+}  // namespace
+
+double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars, double limit) {
+  constexpr double kRow = 22, kBar = 15;
+  const auto end_of = [](const Bar& bar) {
+    return std::max(bar.length.value, std::min(bar.length.high, 1.5 * bar.length.value));
+  };
+  for (const Bar& bar : bars) limit = std::max(limit, end_of(bar));
+
+  for (const Bar& bar : bars) {
+    const double end = std::max(0.0, end_of(bar)) / limit;
+    svg.label(top + 12, bar.name);
+    svg.rect(0, top, std::max(0.0, bar.length.value) / limit, kBar, bar.css);
+    svg.line(std::clamp(bar.length.low / limit, 0.0, end), top + kBar / 2, end, top + kBar / 2, "thick");
+    svg.text(end, top + 12, bar.text, Anchor::start, "bold", 6);
+    top += kRow;
+  }
+  return top;
+}
+
+double draw_plot(Svg& svg, double top, const Plot& plot) {
+  svg.label(top + kTextLine + 4, plot.y_title, "bold");
+  top += 2 * kTextLine + 2;
+  const double bottom = top + plot.height;
+  const Scale x(plot, &CurvePoint::x, plot.x_spans, plot.is_x_logarithmic, plot.x_at_least);
+  const Scale y(plot, &CurvePoint::y, plot.y_spans, plot.is_y_logarithmic, plot.y_at_least);
+  const auto y_at = [&](double value) { return bottom - plot.height * y.at(value); };
+
+  for (const double tick : y.ticks()) {
+    svg.line(0, y_at(tick), 1, y_at(tick), "grid");
+    if (!y.is_minor(tick)) svg.text(0, y_at(tick) + 4, Scale::label_of(tick), Anchor::end, "note", -6);
+  }
+  for (const double tick : x.ticks()) {
+    svg.line(x.at(tick), top, x.at(tick), bottom, "grid");
+    svg.text(x.at(tick), bottom + kTextLine, Scale::label_of(tick), Anchor::middle,
+             x.is_minor(tick) ? "note minor" : "note");
+  }
+
+  for (const Span& span : plot.x_spans) {
+    if (span.to > span.from)
+      svg.rect(x.at(span.from), top, x.at(span.to) - x.at(span.from), plot.height, span.css, span.hint);
+    else svg.line(x.at(span.from), top, x.at(span.from), bottom, span.css);
+    if (!span.label.empty()) write_beside(svg, x.at(span.from), top + 14, span.label, span.css, 0.45, 6);
+  }
+  for (const Span& span : plot.y_spans) {
+    svg.line(0, y_at(span.from), 1, y_at(span.from), span.css);
+    svg.text(0, y_at(span.from) - 4, span.label, Anchor::start, "halo " + span.css, 4);
+  }
+
+  for (const auto& [css, points, is_joined] : plot.curves) {
+    const CurvePoint* before = nullptr;
+    for (const CurvePoint& p : points) {
+      const bool is_drawn = p.y.value > 0 || !plot.is_y_logarithmic;
+      const double at_x = x.at(p.x.value), at_y = y_at(p.y.value);
+      const std::string colour = css + (p.is_faint ? " pale" : "");
+      if (is_drawn && is_joined && before != nullptr)
+        svg.line(x.at(before->x.value), y_at(before->y.value), at_x, at_y, "thick " + colour);
+      else if (is_drawn) svg.circle(at_x, at_y, 2, colour);  // after a gap, it may be the only point
+      before = is_drawn ? &p : nullptr;
+      if (!is_drawn || p.hint.empty()) continue;
+      svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, colour);
+      svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), colour);
+      svg.circle(at_x, at_y, 3.5, colour, p.hint);
+    }
+  }
+  for (double above = 8; const Curve& mark : plot.marks) {
+    for (const CurvePoint& p : mark.points) {
+      svg.circle(x.at(p.x.value), y_at(p.y.value), 5, mark.css, p.hint);
+      write_beside(svg, x.at(p.x.value), y_at(p.y.value) - std::exchange(above, above + 16), p.hint, mark.css, 0.55,
+                   20);
+    }
+  }
+
+  double y_below = bottom + kTextLine + 4;
+  if (!plot.x_title.empty()) svg.text(0.5, (y_below += kTextLine) - 4, plot.x_title, Anchor::middle, "note");
+  for (const auto& [name, spans] : plot.bands) {
+    svg.text(0, y_below + 19, name, Anchor::end, "note", -6);
+    for (const Span& span : spans)
+      svg.band(x.at(span.from), y_below + 6, x.at(span.to) - x.at(span.from), span.label, span.css, span.hint);
+    y_below += kTextLine + 6;
+  }
+  return y_below;
+}
+
+}  // namespace breakwater::charts
