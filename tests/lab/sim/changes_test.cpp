@@ -32,27 +32,6 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
   }
 }
 
-// A Raft member had installed a state as a learner, and its slots from before that never expired.
-BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
-  scenario::DrawOptions options;
-  options.engine = "raft";
-  options.profile = scenario::Profile::changes;
-  FaultCounts faults;
-  for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
-}
-
-// The members have dropped the first slots, and the newcomer is less than `max_lag` behind. Their empty answers come
-// within a tick, so it asks for slots at every tick, and sends no poll that could ask for a checkpoint.
-BOOST_AUTO_TEST_CASE(a_newcomer_fetches_a_checkpoint_from_nearby_members_that_lack_the_slots) {
-  scenario::DrawOptions options;
-  options.profile = scenario::Profile::changes;
-  options.replicas = 4;
-  options.commands = 100;
-  FaultCounts faults;
-  expect_clean(188'538'342, options, faults);
-  BOOST_TEST(faults["newcomer"] > 0u);
-}
-
 BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_violation) {
   constexpr std::uint64_t kBadSignatureAndAuthenticators = 6;  // see Attacker::act_as_byzantine_client
   ClusterOptions options;

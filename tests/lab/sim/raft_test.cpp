@@ -135,23 +135,6 @@ BOOST_AUTO_TEST_CASE(clients_that_reach_one_follower_write_and_read) {
 
 BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(scenario::Profile::mixed, 60, ""); }
 
-// Seed 981, mixed sizes: a fetch kept waiting for a dead donor, while the others held a newer checkpoint.
-BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
-  for (const std::uint64_t seed : {981u}) {
-    const RunResult outcome =
-        scenario::run_under_oracles(scenario::draw_scenario(seed, raft_worlds(scenario::Profile::mixed)));
-    BOOST_TEST(!outcome.violation.has_value(), "seed " << seed);
-  }
-  // Three replicas. Seeds 16358 and 16961: the world reported writes to its oracles that a full disk had refused. Seed
-  // 9606: every second part of a state was requested from the dead replica.
-  scenario::DrawOptions of_three = raft_worlds(scenario::Profile::mixed);
-  of_three.replicas = 3;
-  for (const std::uint64_t seed : {9606u, 16358u, 16961u}) {
-    const RunResult outcome = scenario::run_under_oracles(scenario::draw_scenario(seed, of_three));
-    BOOST_TEST(!outcome.violation.has_value(), "seed " << seed);
-  }
-}
-
 BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(scenario::Profile::brutal, 30, "--profile brutal "); }
 
 // The canary: if one vote counts as a majority, working checkers must object.

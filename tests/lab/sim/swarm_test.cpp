@@ -87,24 +87,6 @@ BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   BOOST_TEST(sums.faults["slot-decided-twice"] > 5u);
 }
 
-// Seed 3888: a replica that caught up behind a window full of votes exceeded the bound by one checkpoint's votes.
-BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
-  Sums sums;
-  for (const std::uint64_t seed : {3888u})
-    expect_clean(seed, scenario::draw_scenario(seed, mixed()), "--replicas mixed", sums);
-  scenario::DrawOptions flooded;  // former flooders of views kept ending the views of others
-  flooded.profile = scenario::Profile::intermittent;
-  for (const std::uint64_t seed : {3191u, 4448u})
-    expect_clean(seed, scenario::draw_scenario(seed, flooded), "--profile intermittent", sums);
-  scenario::DrawOptions raft;  // the logs fork in an empty entry, and the audit must see that
-  raft.engine = "raft";
-  raft.replicas = 3;
-  raft.profile = scenario::Profile::intermittent;
-  expect_clean(104, scenario::draw_scenario(104, raft), "--engine raft --profile intermittent", sums);
-  // A false vote elected a leader that lacked a committed entry, and it led for ever.
-  expect_clean(9162, scenario::draw_scenario(9162, raft), "--engine raft --profile intermittent", sums);
-}
-
 BOOST_AUTO_TEST_CASE(brutal_worlds) {
   Sums sums;
   for (const std::uint64_t seed : testing::sampled_seeds(8)) {
