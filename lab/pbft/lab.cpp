@@ -138,10 +138,10 @@ std::unique_ptr<sim::Oracles> make_pbft_oracles(const sim::Cluster& world, const
   return std::make_unique<sim::PbftOracles>(world, chain_entry);
 }
 
-void draw_pbft_options(sim::ClusterOptions& o, Random&) {
+void draw_pbft_options(sim::ClusterOptions& o, Random& random) {
   constexpr std::uint64_t kRollbackDetectionTicks = 30;  // as long, relative to the timeouts, as on real nodes
-  if (o.seed % 4 != 3) o.rollback_detection_ticks = kRollbackDetectionTicks;
-  if (o.seed % 2 == 0) o.log_window = 2 * o.checkpoint_interval;  // an absent replica soon needs state transfer
+  if (random.percent(75)) o.rollback_detection_ticks = kRollbackDetectionTicks;
+  if (random.percent(50)) o.log_window = 2 * o.checkpoint_interval;  // an absent replica soon needs state transfer
 }
 
 // Forges the victim's view-change, or two proposals for one slot. A replica that believed both proposals would accuse

@@ -151,7 +151,9 @@ std::pair<SequenceNumber, SequenceNumber> Run::executed_by_members() {
 void Run::check_former_byzantine() {
   const ClusterOptions& o = world_.options();
   std::optional<std::string> missing = await_answers();
-  const std::uint64_t first = world_.host(0).is_up() && o.seed % 3 != 0 ? world_.host(0).status().view.value : o.seed;
+  Random random(o.seed);
+  const bool begins_at_leader = world_.host(0).is_up() && random.percent(67);
+  const std::uint64_t first = begins_at_leader ? world_.host(0).status().view.value : random.below(o.replicas);
   for (std::uint32_t i = 0; i < world_.group().quorums().f && !missing; ++i)
     world_.host(static_cast<std::uint32_t>((first + i) % o.replicas)).crash();
   for (std::uint64_t slot = 0; slot <= o.log_window && !missing; ++slot) {

@@ -10,8 +10,9 @@ constexpr std::uint64_t kShortRetention = 50;            // slots; more than any
 constexpr std::uint64_t kReconfigurationPhaseMs = 2500;  // long enough for a view change
 
 // Adds a fault at about the time at which a change reconfigures the group, which is some round trips after it begins.
-void aim_at_change(Draft& draft, Random& random, std::uint64_t change_ms) {
+void aim_at_change(Draft& draft, std::uint64_t change_ms) {
   using namespace fault;
+  Random& random = draft.random;
   const std::uint64_t kind = random.below(7);
   const std::uint64_t ms = change_ms + random.below(100 + 15 * draft.options.max_delay_ms);
   const ReplicaId host(static_cast<std::uint32_t>(random.below(draft.options.hosts())));
@@ -31,12 +32,11 @@ void aim_at_change(Draft& draft, Random& random, std::uint64_t change_ms) {
 
 void draw_changes(Draft& draft) {
   sim::ClusterOptions& o = draft.options;
-  Random random(o.seed * 104729 + 3);
+  Random& random = draft.random;
   o.may_change = o.falsifies_chain = true;
   o.spare_hosts = kSpareHosts;
   if (random.percent(40)) o.max_lag = 8;
-  // With a short archive, neither a newcomer nor an audit can get the first slots. So pick seeds that are not audited.
-  if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
+  if (draft.one_in(4)) o.archive_retention = kShortRetention;  // then a newcomer cannot get the first slots
   const auto spare = [&] { return ReplicaId(o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts))); };
   const bool is_calm = draft.faults.empty();
   if (!o.byzantine.empty() && random.percent(60)) {
@@ -50,23 +50,19 @@ void draw_changes(Draft& draft) {
         fault::with_replicas(*step.fault(), [&](ReplicaId id) { return std::exchange(victim, {}).value_or(id); });
   }
 
-  const auto add = [&]<class F>(std::uint64_t ms, F) {
-    const fault::ChangeGroup drawn{static_cast<std::uint32_t>(random.below(2)), random.next()};
-    if constexpr (std::is_empty_v<F>) draft.add(ms, F{});
-    else draft.add(ms, F{drawn.operator_index, drawn.seed});
-  };
+  const auto add = [&]<class F>(std::uint64_t ms, F) { draft.add(ms, F{draft.one_in(2) ? 1u : 0u, random.next()}); };
   for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
     const std::uint64_t ms = random.below(kFaultPhaseMs);
     add(ms, fault::ChangeGroup{});
     if (random.percent(25)) add(ms + random.below(500), fault::ChangeGroup{});
     if (random.percent(30)) add(ms + random.below(500), fault::ChangeClient{});
-    if (random.percent(40)) add(ms + random.below(3000), fault::LeakKeys{});
+    if (random.percent(40)) draft.add(ms + random.below(3000), fault::LeakKeys{});
     if (is_calm) continue;
     if (random.percent(25)) {
       const std::uint64_t wiped_ms = random.below(ms + 500);
-      draft.add(wiped_ms, fault::WipeDisk{ReplicaId(static_cast<std::uint32_t>(random.below(o.replicas)))});
+      draft.add(wiped_ms, fault::WipeDisk{draft.any_replica()});
     }
-    while (random.percent(60)) aim_at_change(draft, random, ms);
+    while (random.percent(60)) aim_at_change(draft, ms);
   }
   while (random.percent(50)) add(random.below(kFaultPhaseMs), fault::ChangeClient{});
 }

@@ -161,7 +161,7 @@ void draw_commands(Draft& draft, std::uint32_t count) {
 }
 
 void draw_site_commands(Draft& draft) {
-  Random random(~draft.options.seed);
+  Random& random = draft.random;
   for (Step& step : draft.commands) {
     Book& book = std::get<Book>(step.action);
     if (auto* const open = std::get_if<booking::Open>(&book.command))
@@ -171,7 +171,7 @@ void draw_site_commands(Draft& draft) {
 }
 
 void draw_own_commands(Draft& draft, const sim::OwnService& service) {
-  Random random(~draft.options.seed);
+  Random& random = draft.random;
   draft.options.own_service = service;
   for (Step& step : draft.commands) std::get<Book>(step.action).text = service.sample_command(random.next());
 }

@@ -8,6 +8,7 @@ namespace breakwater::scenario {
 inline constexpr std::uint64_t kFaultPhaseMs = 16'000;  // faults begin within this time
 inline constexpr std::uint64_t kLongestHoldSeconds = 5;
 
+// Each choice takes a number of its own from `random`, so that every combination of choices can occur.
 // Two draws share an expression only inside braces: compilers evaluate arguments in different orders.
 struct Draft {
   Random random;
@@ -18,6 +19,7 @@ struct Draft {
   bool is_brutal = false;
   bool is_beyond_bound = false;  // more than f replicas lie on purpose
 
+  bool one_in(std::uint64_t count) { return random.below(count) == 0; }
   bool chooses(std::uint32_t percent) { return random.percent(is_brutal ? 95 : percent); }
   ReplicaId any_replica() { return ReplicaId(static_cast<std::uint32_t>(random.below(options.replicas))); }
   void add(std::uint64_t ms, const fault::Fault& fault) { faults.push_back(at_ms(ms, fault)); }

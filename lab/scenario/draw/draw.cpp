@@ -14,16 +14,13 @@ namespace breakwater::scenario {
 namespace {
 
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
-constexpr std::uint64_t kColludersEvery = 16;  // in Profile::mixed, one seed in this many gets f+1 liars that collude
-constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16, kHostileEvery = 3,
-                        kFloodEvery = 47, kSitesEvery = 3;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three replicas between the fourth's two processes
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::uint64_t kTwinViewMs = 900;  // longer than the view-change timeout
 
 class ScenarioDraw : private Draft {
  public:
-  ScenarioDraw(std::uint64_t seed, const DrawOptions& given) : Draft{Random(seed * 7919 + 1)}, given_(given) {
+  ScenarioDraw(std::uint64_t seed, const DrawOptions& given) : Draft{Random(~seed)}, given_(given) {
     const std::vector<std::uint32_t> sizes = group_sizes(given_.engine);
     options.engine = given_.engine;
     options.seed = seed;
@@ -32,35 +29,32 @@ class ScenarioDraw : private Draft {
     options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     options.primary_term_ticks = kTimeoutTicks << random.between(0, 4);
     options.whole_rounds = random.percent(50);
-    options.sessions = seed % 3 == 1 ? 2 : 1;
-    options.real_crypto = seed % 16 == 3;
+    options.sessions = one_in(3) ? 2 : 1;
+    options.real_crypto = one_in(16);
     options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
     if (lab_.survives_lost_stores) budget = options.descriptor().quorums(options.replicas).f;
     lab_.draw_options(options, random);
   }
 
   Scenario draw() {
-    const std::uint64_t seed = options.seed;
-    const bool is_retries = given_.profile == Profile::retries;
-    const bool is_hostile = given_.profile == Profile::hostile;
-    const bool is_mixed =
-        given_.profile == Profile::mixed || is_hostile || given_.profile == Profile::changes || is_retries;
-    const bool calm = given_.profile == Profile::calm || (is_mixed && random.percent(8));
-    is_brutal = given_.profile == Profile::brutal || (is_mixed && random.percent(8));
+    using enum Profile;
+    const Profile profile = given_.profile;
+    const bool is_swarm = profile == mixed || profile == hostile || profile == changes || profile == retries;
+    const bool is_calm = profile == calm || (is_swarm && random.percent(8));
+    is_brutal = profile == brutal || (is_swarm && random.percent(8));
     const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
-    if (given_.profile == Profile::twins) {
+    if (profile == twins) {
       draw_twins();
-    } else if (may_collude && (given_.profile == Profile::colluders ||
-                               (given_.profile == Profile::mixed && seed % kColludersEvery == 9))) {
+    } else if (may_collude && (profile == colluders || (profile == mixed && one_in(16)))) {
       draw_colluders();
-    } else if ((given_.profile == Profile::intermittent && given_.byzantine.empty() && !strategies_.empty()) ||
-               (may_draw_lies() && given_.profile == Profile::mixed && seed % kIntermittentEvery == 12)) {
+    } else if ((profile == intermittent && given_.byzantine.empty() && !strategies_.empty()) ||
+               (may_draw_lies() && profile == mixed && one_in(16))) {
       draw_network();
       draw_intermittent_byzantine();
       draw_faults(*this);
-    } else if (given_.profile == Profile::reconfig) {
+    } else if (profile == reconfig) {
       draw_reconfiguration(*this);
-    } else if (!calm) {
+    } else if (!is_calm) {
       draw_network();
       draw_byzantine();
       draw_faults(*this);
@@ -68,23 +62,24 @@ class ScenarioDraw : private Draft {
       if (options.hands_over) restart_in_turn();
     }
     if (!given_.byzantine.empty()) options.byzantine = given_.byzantine;
-    const bool hostile_too = (is_mixed || is_brutal) && !calm && seed % kHostileEvery == 0;
-    const bool floods = is_hostile || ((is_mixed || is_brutal) && seed % kFloodEvery == 6);
+
+    const bool has_faults = (is_swarm || is_brutal) && !is_calm;
+    const bool floods = profile == hostile || (has_faults && one_in(47));
     // With more liars than the engine survives, a violation should show what their strategy does.
-    const bool shows_strategy = !is_hostile && given_.byzantine.size() > options.max_byzantine();
-    const bool draws_hostility = (floods || hostile_too) && !shows_strategy && !is_beyond_bound && !options.lies_end;
-    if (draws_hostility) add_flooder();
+    const bool shows_strategy = profile != hostile && given_.byzantine.size() > options.max_byzantine();
+    // The checks of such runs assume that no other party lies, and that the group stays the same.
+    const bool has_lies_of_its_own = is_beyond_bound || options.lies_end;
+    const bool is_hostile = (floods || (has_faults && one_in(3))) && !shows_strategy && !has_lies_of_its_own;
+    if (is_hostile) add_flooder();
     draw_commands(*this, given_.commands);
-    const bool changes_too =
-        is_mixed && given_.byzantine.empty() && (is_hostile ? seed % 4 == 1 : seed % kChangesEvery == 5);
-    if (given_.profile == Profile::changes || (changes_too && lab_.changes_members)) draw_changes(*this);
-    if (given_.own_service.make != nullptr) draw_own_commands(*this, given_.own_service);
-    else if (given_.has_site_commands || (is_mixed && !options.may_change && seed % kSitesEvery == 2))
-      draw_site_commands(*this);
-    const bool retries_too = (is_mixed || is_brutal) && !calm && seed % kRetriesEvery == 0;
-    if ((is_retries || retries_too) && given_.own_service.make == nullptr && !is_beyond_bound)
-      draw_late_attempts(*this);
-    if (draws_hostility) draw_hostility(*this, floods);
+
+    const bool may_change = is_swarm && given_.byzantine.empty() && lab_.changes_members && !has_lies_of_its_own;
+    if (profile == changes || (may_change && one_in(profile == hostile ? 4 : 8))) draw_changes(*this);
+    const bool books = given_.own_service.make == nullptr;
+    if (!books) draw_own_commands(*this, given_.own_service);
+    else if (given_.has_site_commands || (is_swarm && one_in(3))) draw_site_commands(*this);
+    if (books && !is_beyond_bound && (profile == retries || (has_faults && one_in(5)))) draw_late_attempts(*this);
+    if (is_hostile) draw_hostility(*this, floods);
     return finish();
   }
 
@@ -103,7 +98,8 @@ class ScenarioDraw : private Draft {
       if (auto* const split = std::get_if<fault::Split>(&std::get<fault::Fault>(step.action)))
         std::erase_if(split->side.replicas, [this](ReplicaId id) { return id.value >= options.hosts(); });
     }
-    for (const std::vector<Step>& more : {faults, lies_, commands}) steps.insert(steps.end(), more.begin(), more.end());
+    steps.insert(steps.end(), faults.begin(), faults.end());
+    steps.insert(steps.end(), commands.begin(), commands.end());
 
     Scenario scenario = timed_scenario(options, std::move(steps), faults_end_ms);
     scenario.byzantine = liars;
@@ -131,8 +127,8 @@ class ScenarioDraw : private Draft {
 
   void draw_network() {
     options.max_delay_ms = random.between(1, 60);
-    options.closes_links = options.max_delay_ms % 3 != 0;
-    options.hands_over = options.max_delay_ms % 5 == 0;
+    options.closes_links = !one_in(3);
+    options.hands_over = one_in(5);
     if (chooses(40)) options.drop_percent = static_cast<std::uint32_t>(random.below(31));
     if (chooses(40)) options.duplicate_percent = static_cast<std::uint32_t>(random.below(21));
     if (chooses(25)) {
@@ -169,9 +165,8 @@ class ScenarioDraw : private Draft {
       const std::string strategy = with_option(random.percent(50) ? favorite : any_strategy());
       const ReplicaId id = any_replica();
       options.byzantine[id.value] = "";
-      lies_.push_back(at_ms(ms, fault::SetStrategy{id, strategy}));
-      lies_.push_back(
-          at_ms(std::min(kFaultPhaseMs, ms + random.between(100, longest_ms)), fault::SetStrategy{id, "none"}));
+      add(ms, fault::SetStrategy{id, strategy});
+      add(std::min(kFaultPhaseMs, ms + random.between(100, longest_ms)), fault::SetStrategy{id, "none"});
     }
     options.lies_end = true;
     is_beyond_bound = options.byzantine.size() > options.max_byzantine();
@@ -282,7 +277,6 @@ class ScenarioDraw : private Draft {
   const DrawOptions given_;
   const LabDescriptor& lab_ = lab_of(given_.engine);
   const std::vector<std::string_view> strategies_ = adversary::strategy_names(given_.engine);
-  std::vector<Step> lies_;  // the strategies that come and go
 };
 
 }  // namespace

@@ -55,7 +55,7 @@ constexpr DrawFault kFaultDraws[] = {
       if (may_lose_store(d, a.replica)) d.add(a.ms, fault::FlipBit{a.replica, d.random.next()});
     },
     [](Draft& d, Aim a) {
-      if (may_lose_store(d, a.replica)) d.random.next(), d.add(a.ms, fault::WipeDisk{a.replica});
+      if (may_lose_store(d, a.replica)) d.add(a.ms, fault::WipeDisk{a.replica});
     },
     [](Draft& d, Aim a) { d.add(a.ms, fault::KillAll{}); },
     draw_pause,
@@ -128,15 +128,14 @@ void draw_hostility(Draft& draft, bool floods) {
 
 void draw_late_attempts(Draft& draft) {
   sim::ClusterOptions& o = draft.options;
-  Random random(o.seed * 1299709 + 5);
+  Random& random = draft.random;
   if (random.percent(40)) o.service.set(kIdempotencyWindow, random.between(1, 6));
   // A group that may be reconfigured needs valid settings. Any other gets an idempotency table that a few calls fill.
   const std::uint64_t small_table = o.may_change ? 65536 : random.between(300, 3000);
   if (random.percent(40)) o.service.set(kIdempotencyTableBytes, small_table);
   for (std::uint64_t left = random.between(6, 16); left > 0; --left) {
-    const ReplicaId replica(static_cast<std::uint32_t>(random.below(o.replicas)));
     const std::uint64_t ms = random.below(kFaultPhaseMs);
-    draft.add(ms, fault::LateAttempt{replica, random.next()});
+    draft.add(ms, fault::LateAttempt{draft.any_replica(), random.next()});
   }
 }
 

@@ -197,10 +197,31 @@ BOOST_AUTO_TEST_CASE(the_canary_fails) {
   BOOST_TEST(!outcome.violation->property.empty());
 }
 
-BOOST_AUTO_TEST_CASE(real_signatures_are_used_on_one_seed_in_sixteen) {
-  std::size_t real = 0;
-  for (std::uint64_t seed = 1; seed <= 160; ++seed) real += scenario::draw_scenario(seed, mixed()).options.real_crypto;
-  BOOST_TEST(real == 10u);
+// Also within the seeds of one remainder, such as the fourth that is audited.
+BOOST_AUTO_TEST_CASE(each_two_choices_of_a_seed_occur_in_every_combination) {
+  std::set<std::tuple<std::size_t, bool, std::size_t, bool>> seen;
+  std::size_t count = 0;
+  for (std::uint64_t seed = 1; seed <= 20'000; ++seed) {
+    const scenario::Scenario drawn = scenario::draw_scenario(seed, {.commands = 1});
+    const auto has = [&]<class F>(F) { return std::ranges::any_of(drawn.steps, &scenario::Step::as<F>); };
+    const ClusterOptions& o = drawn.options;
+    const std::array choices = {seed % 4 == 0,
+                                o.sessions == 2,
+                                o.real_crypto,
+                                o.rollback_detection_ticks > 0,
+                                o.log_window == 2 * o.checkpoint_interval,
+                                o.may_change,
+                                o.closes_links,
+                                o.hands_over,
+                                o.max_delay_ms == 30,
+                                has(fault::HostileFrames{}),
+                                has(fault::LateAttempt{})};
+    count = choices.size();
+    for (std::size_t a = 0; a < count; ++a) {
+      for (std::size_t b = 0; b < a; ++b) seen.emplace(a, choices[a], b, choices[b]);
+    }
+  }
+  BOOST_TEST(seen.size() == 4 * count * (count - 1) / 2);
 }
 
 // A signature that is absent or forged is refused, by the fake signatures and by Ed25519.

@@ -85,7 +85,8 @@ CatchUpResponse ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigur
 }
 
 ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
-  if ((context_.options.seed + host_.index) % 3 == 0) return {};  // this host hides all reconfigurations
+  const bool hides_all = Random(context_.options.seed * 107 + host_.index).below(3) == 0;  // for the whole run
+  if (hides_all) return {};
   if (context_.random.percent(40)) return answer;
   ++context_.counts["false-chain"];
   answer.votes_in = group_.history().latest().configuration.number;
