@@ -198,7 +198,8 @@ void PbftEngine::deliver() {
     state_fetch_.note_delivery();
     const bool is_progress_of_this_view = decision->batch != nullptr && !view_.refusal(commit.view);
     if (!is_progress_of_this_view) continue;
-    pacemaker_.note_progress();
+    // The primary may have decided a repeated slot in an earlier view, so such a slot must not use up its tenure.
+    if (view_.repeated_at(commit.sequence) == nullptr) pacemaker_.note_progress();
     view_change_protocol_.note_progress();
   }
   requests_.note_proposals();

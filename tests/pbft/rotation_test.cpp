@@ -55,6 +55,31 @@ BOOST_AUTO_TEST_CASE(idle_time_does_not_count) {
   }
 }
 
+// The primary may have decided such a slot in the view before. Its own count of the tenure would then lag.
+BOOST_AUTO_TEST_CASE(a_slot_that_the_new_view_repeats_does_not_shorten_the_tenure) {
+  const auto ticks_until_it_leaves = [](std::uint64_t repeated_slots) {
+    EngineRig rig(2);
+    ViewChange::Body log;
+    if (repeated_slots > 0) {
+      rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
+      log.prepared.push_back(rig.prepared(0, 1, rig.batch(1)->digest, {1, 3}));
+    }
+    rig.step(rig.honest_new_view(1, {rig.view_change(0, 1), rig.view_change(1, 1, 0, log), rig.view_change(3, 1)}));
+    if (repeated_slots > 0) rig.decide(1, 1, rig.batch(1));
+    rig.tick(rig.config.view_change_timeout_ticks);
+
+    const std::uint64_t slot = repeated_slots + 1;
+    rig.decide(1, slot, rig.batch(slot));
+    BOOST_TEST(rig.engine->status().chosen.value == slot);
+    rig.step(rig.view_change(3, 2));
+    std::uint64_t ticks = 0;
+    for (; view_of(rig) == 1 && ticks < 2 * rig.config.primary_term_ticks; ++ticks) rig.tick();
+    BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::primary_overstays);
+    return ticks;
+  };
+  BOOST_TEST(ticks_until_it_leaves(1) == ticks_until_it_leaves(0));
+}
+
 BOOST_AUTO_TEST_CASE(a_former_primary_relays_its_queue_and_later_requests_at_once) {
   EngineRig rig(0);
   rig.submit(rig.request(7, 1));
