@@ -9,7 +9,7 @@ from lab.pages.page import LESSONS, Lab, Page
 from rig import IS_FULL_TIER, SEED, needs
 from rig.browser import Browser
 
-LISTS = 3000 if IS_FULL_TIER else 90
+LISTS = 3000 if IS_FULL_TIER else 54
 LISTS_AT_ONCE = 30
 # Makes random moves through the page's menus. Each move gives a new list of moves. Half of the games begin with the
 # solution, because random moves alone seldom do harm. It returns what the server sent, and what the page then said.

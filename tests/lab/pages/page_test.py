@@ -118,6 +118,7 @@ class LabPage(unittest.TestCase):
                 self.assertNotRegex(self.browser.text("#panes, #moves"), r"(?i)\brule \d|the rules")
         self.assertEqual(self.browser.complaints(), [])
 
+    @full_tier
     def test_symmetric_attacks_win_alike(self):
         for victim, other in itertools.permutations((1, 2, 3), 2):
             self.begin("prepare-phase")

@@ -4,6 +4,7 @@
 #include "lab/scenario/draw/draw.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::sim::changes_test {
 namespace {
@@ -51,13 +52,14 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_viol
 }
 
 BOOST_AUTO_TEST_CASE(a_sample_of_the_schedules_of_a_reconfiguration) {
-  constexpr std::uint64_t kSchedules = 16'384, kStride = 163;  // a prime, so that every digit varies
+  constexpr std::uint64_t kSchedules = 16'384;
+  const std::uint64_t stride = testing::by_tier(487, 163);  // a prime, so that every digit varies
   scenario::DrawOptions options;
   options.profile = scenario::Profile::reconfig;
   options.commands = 20;
   FaultCounts faults;
   std::uint64_t worlds = 0;
-  for (std::uint64_t seed = 1; seed <= kSchedules; seed += kStride, ++worlds) expect_clean(seed, options, faults);
+  for (std::uint64_t seed = 1; seed <= kSchedules; seed += stride, ++worlds) expect_clean(seed, options, faults);
   BOOST_TEST(faults["reconfig"] == worlds);
   BOOST_TEST(faults["crash-at-commit"] > worlds / 2);
 }

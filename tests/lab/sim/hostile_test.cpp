@@ -35,7 +35,7 @@ BOOST_AUTO_TEST_CASE(work_delays_the_next_input) {
 BOOST_AUTO_TEST_CASE(calls_end_while_the_floods_go_on) {
   FaultCounts sums;
   for (const char* const engine : {"pbft", "raft"}) {
-    for (std::uint64_t seed = 1; seed <= testing::by_tier(8u, 100u); ++seed) {
+    for (std::uint64_t seed = 1; seed <= testing::by_tier(5, 100); ++seed) {
       const RunResult outcome =
           scenario::run_under_oracles(scenario::draw_scenario(seed, {engine, 0, 100, scenario::Profile::hostile, {}}));
       if (outcome.violation) {

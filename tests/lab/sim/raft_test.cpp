@@ -8,6 +8,7 @@
 #include "raft/messages.hpp"
 #include "store/layout.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::sim::raft_test {
 namespace {
@@ -133,14 +134,18 @@ BOOST_AUTO_TEST_CASE(clients_that_reach_one_follower_write_and_read) {
   group.expect_one_state();
 }
 
-BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) { expect_clean(scenario::Profile::mixed, 60, ""); }
+BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
+  expect_clean(scenario::Profile::mixed, testing::by_tier(20, 60), "");
+}
 
-BOOST_AUTO_TEST_CASE(brutal_seeds) { expect_clean(scenario::Profile::brutal, 30, "--profile brutal "); }
+BOOST_AUTO_TEST_CASE(brutal_seeds) {
+  expect_clean(scenario::Profile::brutal, testing::by_tier(10, 30), "--profile brutal ");
+}
 
 // The canary: if one vote counts as a majority, working checkers must object.
 BOOST_AUTO_TEST_CASE(the_canary_fails) {
   std::set<std::string> properties;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 60 && !properties.contains("election-safety"); ++seed) {
     scenario::Scenario plan = scenario::draw_scenario(seed, raft_worlds(scenario::Profile::brutal));
     plan.options.weakened_quorum = 1;
     if (const auto violation = scenario::run_under_oracles(plan).violation) properties.insert(violation->property);

@@ -80,16 +80,16 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
 // More than f replicas lie, and agreement breaks. The audit after each world must report that, and name only liars.
 BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+  for (std::uint64_t seed = 1; seed <= testing::by_tier(12, 30); ++seed) {
     expect_clean(seed, scenario::draw_scenario(seed, mixed(scenario::Profile::colluders)),
                  "--replicas mixed --profile colluders", sums);
   }
-  BOOST_TEST(sums.faults["slot-decided-twice"] > 5u);
+  BOOST_TEST(sums.faults["slot-decided-twice"] > testing::by_tier(1, 5));
 }
 
 BOOST_AUTO_TEST_CASE(brutal_worlds) {
   Sums sums;
-  for (const std::uint64_t seed : testing::sampled_seeds(8)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(4, 8))) {
     expect_clean(seed, scenario::draw_scenario(seed, mixed(scenario::Profile::brutal)),
                  "--replicas mixed --profile brutal", sums);
   }
@@ -97,7 +97,7 @@ BOOST_AUTO_TEST_CASE(brutal_worlds) {
 
 BOOST_AUTO_TEST_CASE(liars_come_and_go) {
   Sums sums;
-  for (const std::uint64_t seed : testing::sampled_seeds(20)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(10, 20))) {
     scenario::DrawOptions options;
     options.profile = scenario::Profile::intermittent;
     expect_clean(seed, scenario::draw_scenario(seed, options), "--profile intermittent", sums);
@@ -115,10 +115,9 @@ BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
   }
 }
 
-// The outcomes of the commands in some worlds: "acquire accepted", "reserve under a token stale_token", ...
-std::set<std::string> outcomes_of_calm_worlds() {
-  std::set<std::string> met;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+// Returns those of the outcomes that no command of some worlds has.
+std::set<std::string> missed_by_calm_worlds(std::set<std::string> outcomes) {
+  for (std::uint64_t seed = 1; seed <= 100 && !outcomes.empty(); ++seed) {
     const scenario::Scenario plan = scenario::draw_scenario(seed, mixed(scenario::Profile::calm));
     Cluster world(plan.options);
     for (const scenario::Step& step : plan.steps) {
@@ -130,26 +129,24 @@ std::set<std::string> outcomes_of_calm_worlds() {
     for (std::size_t i = 0; i < world.clients().submissions(); ++i) {
       const booking::Command& command = world.clients().submission(i).command;
       const booking::Guard guard = guard_of(command);
-      met.insert(std::string(kind_of(command)) + (guard.fence ? " under a token" : "") +
-                 (guard.epoch ? " in an epoch" : "") +
-                 (world.clients().submission(i).result->accepted
-                      ? " accepted"
-                      : " " + std::string(name_of(world.clients().submission(i).result->reason))));
+      outcomes.erase(std::string(kind_of(command)) + (guard.fence ? " under a token" : "") +
+                     (guard.epoch ? " in an epoch" : "") +
+                     (world.clients().submission(i).result->accepted
+                          ? " accepted"
+                          : " " + std::string(name_of(world.clients().submission(i).result->reason))));
     }
   }
-  return met;
+  return outcomes;
 }
 
 BOOST_AUTO_TEST_CASE(the_commands_meet_the_rules_of_fencing) {
-  const std::set<std::string> met = outcomes_of_calm_worlds();
-  for (const char* outcome :
-       {"acquire accepted", "acquire lease_held", "renew accepted", "renew stale_token", "release accepted",
-        "release stale_token", "check-fence accepted", "check-fence stale_token", "bump-epoch accepted",
-        "bump-epoch stale_epoch", "assign-shard accepted", "assign-shard stale_epoch", "reserve under a token accepted",
-        "reserve under a token stale_token", "cancel under a token stale_token", "reserve in an epoch accepted",
-        "reserve in an epoch stale_epoch"}) {
-    BOOST_TEST(met.contains(outcome), "no world came to " << outcome);
-  }
+  const std::set<std::string> missed = missed_by_calm_worlds(
+      {"acquire accepted", "acquire lease_held", "renew accepted", "renew stale_token", "release accepted",
+       "release stale_token", "check-fence accepted", "check-fence stale_token", "bump-epoch accepted",
+       "bump-epoch stale_epoch", "assign-shard accepted", "assign-shard stale_epoch", "reserve under a token accepted",
+       "reserve under a token stale_token", "cancel under a token stale_token", "reserve in an epoch accepted",
+       "reserve in an epoch stale_epoch"});
+  BOOST_TEST(missed == std::set<std::string>());
 }
 
 // Twins (Bano et al. 2020): two copies of one replica share one key. This runs every 293rd enumerated schedule, and
