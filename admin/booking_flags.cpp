@@ -142,7 +142,7 @@ void read_word(const BookingFlag& flag, const std::string& text, Number& member)
   if (whole_number(text) == member) return;
   constexpr Number kMax = std::numeric_limits<Number>::max();
   throw flag_error(flag,
-                   fmt::format("'{}' is not a whole number from 0 to {} in decimal digits; write one", text, kMax));
+                   fmt::format("'{}' is not a whole number from 0 to {}; write it in decimal digits", text, kMax));
 }
 
 // The last colon separates the job from its token.
@@ -163,6 +163,7 @@ void read_word(const BookingFlag& flag, const std::string& text, std::optional<T
 void read_words(const BookingFlag& flag, const Texts& texts, Texts& member) {
   if (flag.name == "--voyage") return void(member = split_voyages(flag, texts));
   for (const std::string& text : texts) {
+    if (text.empty()) throw flag_error(flag, "its list is empty; name something, or leave the option out");
     for (const auto part : std::views::split(text, ',')) {
       if (!part.empty()) read_word(flag, std::string(part.begin(), part.end()), member.emplace_back());
     }

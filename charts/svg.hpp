@@ -1,5 +1,5 @@
 // A chart as SVG text. It stretches sideways while its text keeps its size, so it is legible on any screen.
-// Colours are CSS classes (lab/pages/web/chart.css), so it suits light and dark themes.
+// Colours are CSS classes (charts/chart.css), so it suits light and dark themes.
 #pragma once
 
 #include <string>

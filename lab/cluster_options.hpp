@@ -77,8 +77,9 @@ struct ClusterOptions {
   }
   std::uint32_t hosts() const { return replicas + spare_hosts; }
   const EngineDescriptor& descriptor() const { return *find_engine(engine); }
+  Quorums quorums() const { return descriptor().quorums(replicas); }  // of the first configuration
   // How many Byzantine replicas the first configuration survives. An engine that signs nothing survives none.
-  std::uint32_t max_byzantine() const { return descriptor().signs ? descriptor().quorums(replicas).f : 0; }
+  std::uint32_t max_byzantine() const { return descriptor().signs ? quorums().f : 0; }
 };
 
 }  // namespace breakwater::sim

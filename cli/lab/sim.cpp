@@ -113,7 +113,7 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
 }
 
 // True if --byzantine or the profile gives the group more liars than it survives.
-bool exceeds_fault_bound(const SimArguments& a) {
+bool asks_for_too_many_liars(const SimArguments& a) {
   const EngineDescriptor& engine = *find_engine(a.engine);
   if (!engine.signs) return !a.byzantine.empty() || a.profile == "twins";
   return a.replicas != "mixed" &&
@@ -137,7 +137,7 @@ Json totals_json(const SimArguments& a, const scenario::Totals& totals, std::uin
     violations.push_back({{"seed", f.seed},
                           {"property", f.property},
                           {"detail", f.detail},
-                          {"expected", exceeds_fault_bound(a)},
+                          {"expected", asks_for_too_many_liars(a)},
                           {"rerun", rerun_command(a, f.seed)}});
   }
   nlohmann::json expected_violations = nlohmann::json::array();
@@ -158,7 +158,7 @@ void add_violation(Lines& text, const SimArguments& a, const scenario::FailedSee
   const std::string rerun = rerun_command(a, failure.seed);
   text.add("VIOLATED {} with seed {}: {}\n  rerun: {}", failure.property, failure.seed, failure.detail, rerun);
   if (a.can_save && a.save.empty()) text.add("  save it as a scenario: {} --save seed-{}.toml", rerun, failure.seed);
-  if (exceeds_fault_bound(a)) text.add("  a violation was expected: more replicas lie than this group survives");
+  if (asks_for_too_many_liars(a)) text.add("  a violation was expected: more replicas lie than this group survives");
 }
 
 void add_faults(Lines& text, const sim::FaultCounts& faults) {
@@ -206,7 +206,7 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
     add({"note", kStartMs, std::nullopt, {{"text", text.substr(0, kMaxTextBytes)}}});
   };
   note(fmt::format("simulation, seed {}", seed));
-  for (const std::string& line : scenario::summary(drawn)) note("plan: " + line);
+  for (const std::string& line : scenario::summary(drawn)) note("scenario: " + line);
 
   scenario::SimTracer tracer(add);
   const sim::RunResult outcome = scenario::run_under_oracles(drawn, [&](sim::Cluster& world) {
@@ -285,9 +285,9 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto started = std::chrono::steady_clock::now();
   const std::uint32_t jobs = a.jobs > 0 ? a.jobs : std::max(1u, std::thread::hardware_concurrency());
   std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
-  const scenario::DrawOptions planned = draw_options(a, options.program);
+  const scenario::DrawOptions drawing = draw_options(a, options.program);
   const auto run_seed = [&](std::uint64_t seed) {
-    return simulate_seed(a, seed, scenario::draw_scenario(seed, planned));
+    return simulate_seed(a, seed, scenario::draw_scenario(seed, drawing));
   };
   const auto ran = scenario::run_seeds(first, last, run_seed, jobs, a.first, [&](const scenario::Totals& now) {
     progress->show(now.seeds, plural(now.failures.size(), "violation"));
@@ -307,7 +307,7 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
   add_faults(text, totals.faults);
   if (!a.mutant.empty() && totals.failures.empty())
     text.add("these seeds do not show the mutant's harm; this does: {}", scenario::find_mutant(a.mutant)->command);
-  return {totals_json(a, totals, planned.replicas, expected, seconds), text,
+  return {totals_json(a, totals, drawing.replicas, expected, seconds), text,
           totals.failures.empty() ? kDone : kRefused};
 }
 
@@ -369,7 +369,7 @@ void describe_sim_command(Subcommand command, const GlobalOptions& options) {
       "write the protocol steps of each run to this directory; scripts/dev/check-steps checks them against "
       "the specification");
   a->can_save = options.program.books();
-  command.add_flag("--first", a->first, "stop at the first violation");
+  command.add_flag("--first", a->first, "stop at the first seed that fails");
   command
       .add_flag("--slowness", a->slowness,
                 "run no seeds, but search for the attack that leaves correct clients the least throughput; this takes "
@@ -378,9 +378,9 @@ void describe_sim_command(Subcommand command, const GlobalOptions& options) {
 
   command.runs([command, &options, a] {
     const SimArguments unset;
-    const bool plans_seeds =
+    const bool chooses_seeds =
         a->seed || a->first || !a->byzantine.empty() || a->profile != unset.profile || a->commands != unset.commands;
-    if (a->slowness && (plans_seeds || !(a->trace + a->save + a->steps).empty()))
+    if (a->slowness && (chooses_seeds || !(a->trace + a->save + a->steps).empty()))
       throw UserError("--slowness chooses its own load and faults; give it only --replicas and --mutant");
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
     if (!a->save.empty() && !a->seed) throw UserError("--save needs --seed N");

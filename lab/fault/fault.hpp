@@ -16,7 +16,7 @@ using Fault = std::variant<
     ChangeGroup, ChangeClient, LeakKeys>;
 // clang-format on
 
-// One fault of each kind, with empty fields.
+// One fault of each kind, with default fields.
 std::span<const Fault> all_kinds();
 const Kind& kind_of(const Fault& fault);
 // One plain sentence, such as "replica 2 pauses for 300 ms".
@@ -27,6 +27,7 @@ std::optional<ReplicaId> replica_of(const Fault& fault);
 // Replaces each id or role that the fault names, except those in the groups of a partition or a split.
 Fault with_replicas(Fault fault, const std::function<ReplicaId(ReplicaId)>& replace);
 bool is_lie(const Fault& fault);
+bool is_of_host(const Fault& fault);
 // Whether it is a fault of a host that ends the process when it strikes. Such a fault does not outlast a restart.
 bool ends_process(const Fault& fault);
 bool can_play(Target target, const Fault& fault);
@@ -36,7 +37,6 @@ bool can_play(Target target, const Fault& fault);
 std::optional<std::uint64_t> apply_to(LinkState& links, const Fault& fault);
 std::optional<std::uint64_t> apply_to(HostState& host, const Fault& fault);
 std::optional<std::uint64_t> apply_to(Processes& processes, const Fault& fault);
-bool is_of_host(const Fault& fault);
 
 // Applies any fault to a simulated cluster now, and counts it if it takes effect.
 void inject(sim::Cluster& world, const Fault& fault);

@@ -2,12 +2,12 @@
 //
 // A fault is a struct in lab/fault/kinds/, with its fields and these members:
 //   kKind       its name
-//   fields()    its keys in a scenario file
+//   fields()    its keys in a scenario file; FieldReader in toml.cpp lists the types that a field may have
 //   describe()  its sentence, without a time or a full stop
 //   apply()     its effect. The parameter says where it can be played: a LinkState, a HostState or Processes anywhere,
 //               and a sim::Cluster only in the simulator. A HostState is that of the field `replica`, or else of each
 //               host. It may return how often it has taken effect; otherwise that is once.
-//   check()     optional: why a scenario file may not have it
+//   check()     optional: takes a Group, and returns a Check that says why a scenario file may not have it
 //   is_lie()    optional: whether it counts as a lie of its `replica`, or else of the first Byzantine replica
 #pragma once
 
@@ -44,8 +44,8 @@ struct Kind {
   std::string_view name;            // the `action` of a step
   std::string_view counter = name;  // what `sim` counts it as; empty if it does not
   bool is_counted_later = false;    // the simulator counts it by itself, whenever it strikes
-  bool damages_store = false;
-  bool works_by_message = false;  // for a fault of Processes: a group that runs already can play it
+  bool damages_store = false;       // an audit may then find the replica's store unreadable
+  bool works_by_message = false;    // for a fault of Processes: a group that runs already can play it
 };
 
 // A key of a step. A field of the type ReplicaId also takes a list, which makes one step for each replica.

@@ -19,7 +19,7 @@ class FaultyDisk : public Disk {
       if (failure != CommitFailure::disk_full) return std::unexpected(StoreError{where() + ": an injected I/O error"});
       host_.is_disk_full = true;
     }
-    if (host_.is_disk_full) return std::unexpected(StoreError{inner_.where() + ": full", /*no_space=*/true});
+    if (host_.is_disk_full) return std::unexpected(StoreError{where() + ": an injected full disk", /*no_space=*/true});
     return write(records);
   }
   bool may_have_space() override { return !host_.is_disk_full && inner_.may_have_space(); }

@@ -12,9 +12,8 @@
 
 namespace breakwater {
 
-// The links that `links` does not cover stay as they are. Waits up to `timeout` for
-// the running replicas to confirm, and returns those that did not. Needs an operator's key and a cluster with fault
-// injection. Throws UserError.
+// Gives the covered links their fault. Waits up to `timeout` for the running replicas to confirm, and returns those
+// that did not. Needs an operator's key and a cluster with fault injection. Throws UserError.
 std::set<ReplicaId> set_links(const ClusterDir& cluster, const fault::SetLinks& links,
                               std::chrono::milliseconds timeout);
 // Like set_links(), but each replica gets its own faults, so that the two directions of a link may differ.

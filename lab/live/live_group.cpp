@@ -23,6 +23,17 @@ std::unique_ptr<ClusterClient> make_poller(const ClusterDir& cluster) {
   return std::make_unique<ClusterClient>(cluster, asking_client(cluster));
 }
 
+// A new process gets its host's faults again. It must not get those that end a process, or fill a disk that was freed.
+void drop_spent_faults(std::vector<fault::Fault>& faults) {
+  std::vector<fault::Fault> kept;
+  for (const fault::Fault& each : faults) {
+    if (std::holds_alternative<fault::FreeDisk>(each))
+      std::erase_if(kept, [](const fault::Fault& earlier) { return std::holds_alternative<fault::DiskFull>(earlier); });
+    else if (!fault::ends_process(each)) kept.push_back(each);
+  }
+  faults = std::move(kept);
+}
+
 }  // namespace
 
 std::unique_lock<std::mutex> lock_forks() {
@@ -96,7 +107,7 @@ void LiveGroup::start(const ProcessIds& process_ids) {
     const ReplicaId id = process_id.replica;
     std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
     if (is_controlled) words.emplace_back("--controlled");
-    if (host_faults_.contains(id)) std::erase_if(host_faults_.at(id), fault::ends_process);
+    if (host_faults_.contains(id)) drop_spent_faults(host_faults_.at(id));
 
     const auto lock = lock_forks();
     const pid_t pid = spawn_program(words, cluster.replica_dir(id) / "log", Lifetime::killed_with_caller);

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "admin/health/group_status.hpp"
+#include "charts/figure.hpp"
 #include "gateway/dashboard/jobs.hpp"
 #include "lab/fault/fault.hpp"
 #include "lab/pages/web_files.hpp"
@@ -158,11 +159,7 @@ class ActionRunner {
     event_buffer_.note(success);
   }
 
-  void inject(const auto& fault) {
-    std::string sentence = fault.describe({}) + ".";
-    sentence.front() = static_cast<char>(std::toupper(sentence.front()));
-    perform(command_of(fault), sentence);
-  }
+  void inject(const auto& fault) { perform(command_of(fault), charts::capitalized(fault.describe({})) + "."); }
 
   void stop(const std::string& id) { perform({"stop", "--id", id}, fmt::format("Replica {} has stopped.", id)); }
 

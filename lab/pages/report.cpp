@@ -70,7 +70,7 @@ ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
 }
 
 ReportJson members_of(const Scenario& scenario) {
-  const Quorums quorums = scenario.options.descriptor().quorums(scenario.options.replicas);
+  const Quorums quorums = scenario.options.quorums();
   return {{"engine", scenario.options.engine},
           {"members", events::numbers_of(quorums.ids())},
           {"first", 0},
@@ -113,7 +113,7 @@ ReportJson detailed_timeline_json(const RecordedRun& run) {
   for (const auto& [ms, slot] : timeline.decisions) decisions.push_back({ms, slot.value});
   for (const Wait& wait : timeline.waits) waits.push_back({wait.from_ms, wait.to_ms, wait.is_answered ? 1 : 0});
   json.update(timeline_json(run.scenario, run.verdict));
-  fault::GroupModel group(run.scenario.options.descriptor().quorums(run.scenario.options.replicas).ids());
+  fault::GroupModel group(run.scenario.options.quorums().ids());
   for (std::size_t i = 0; i < run.verdict.actions.size(); ++i) {
     const auto* const fault = std::get_if<fault::Fault>(&run.verdict.actions[i]);
     if (fault == nullptr) continue;

@@ -36,7 +36,7 @@ bool HostFaults::set(const std::string& steps) {
   if (!parsed || !std::ranges::all_of(parsed->steps, is_of_host)) return false;
 
   const std::lock_guard lock(clock_mutex_);
-  if (const bool only_adds = steps.starts_with(steps_); !only_adds) {
+  if (const bool only_adds = steps == steps_ || steps.starts_with(steps_ + "[[step]]"); !only_adds) {
     state_.end_faults();
     applied_ = 0;
   }

@@ -42,7 +42,7 @@ std::unique_ptr<Engine> make_raft_term_flooder(AdversaryParts& parts) {
   });
 }
 
-// The simulator's random plans pick a strategy by its position, so another order changes what each seed does.
+// The simulator's seeds pick a strategy by its position, so another order changes what each seed does.
 constexpr StrategyEntry kRaftStrategies[] = {
     {.name = "equivocate", .make = make_raft_equivocator, .campaigns = true},
     {.name = "silent", .make = make_silent, .sender = make_silent_sender, .campaigns = true},

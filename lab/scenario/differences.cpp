@@ -35,7 +35,7 @@ std::vector<std::string> idle_liars(const Scenario& scenario, const Verdict& ver
 
   for (const ReplicaId id : verdict.spared) {
     if (must_lie(id))
-      found.push_back(fmt::format("the fault that should end replica {} never struck; lower its 'skip'", id.value));
+      found.push_back(fmt::format("the fault that waits at replica {} never struck; lower its 'skip'", id.value));
   }
 
   // The end of the run, or a rule or a step that never happened, may explain why a replica did not lie.

@@ -16,7 +16,7 @@ namespace breakwater::scenario {
 
 namespace {
 
-constexpr std::uint32_t kMaxFileReplicas = 31;  // with a second process (twin) each, they still fit a set of 64 bits
+constexpr std::uint32_t kMaxFileReplicas = 31;
 constexpr std::uint64_t kMaxFileSlots = 10'000;
 
 std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {

@@ -29,9 +29,9 @@ std::string to_toml(const adversary::Range& range);
 // One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
 std::string describe(const adversary::Rule& rule, std::string_view engine);
 std::string describe(const StepAction& action, const Scenario& scenario);
-// The settings and the network, as clauses. Empty if they are the defaults.
-std::vector<std::string> describe_conditions(const Scenario& scenario);
 // The same with its trigger. The first step counts its time from the start.
 std::string describe_step(const Scenario& scenario, std::size_t index);
+// The settings and the network, as clauses. Empty if they are the defaults.
+std::vector<std::string> describe_conditions(const Scenario& scenario);
 
 }  // namespace breakwater::scenario

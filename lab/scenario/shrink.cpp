@@ -43,17 +43,24 @@ std::string failure_in_child(const Scenario& scenario) {
   return ran->value_or(std::string(kAborts));
 }
 
-// Returns the faults that no later step repairs: the ids of crashed replicas, -1 for links, and -2 for no Recover.
-std::set<std::int64_t> lasting_faults(const Scenario& scenario) {
-  constexpr std::int64_t kOfLinks = -1, kNoRecovery = -2;
-  std::set<std::int64_t> faults = {kNoRecovery};
-  fault::GroupModel group(scenario.options.descriptor().quorums(scenario.options.replicas).ids());
+// Returns what no later step repairs: the ends of each cut link, a crashed replica as both ends, and the clients as
+// both ends if there is no Recover.
+std::set<std::pair<ReplicaId, ReplicaId>> lasting_faults(const Scenario& scenario) {
+  std::set<std::pair<ReplicaId, ReplicaId>> faults = {{kAllClients, kAllClients}};
+  fault::GroupModel group(scenario.options.quorums().ids());
   for (const Step& step : scenario.steps) {
     if (step.fault() != nullptr) group.apply(*step.fault());
     if (step.as<fault::Recover>() != nullptr) faults.clear();
   }
-  for (const ReplicaId id : group.down) faults.insert(id.value);
-  if (group.links.has_faults()) faults.insert(kOfLinks);
+  for (const ReplicaId id : group.down) faults.emplace(id, id);
+  for (const ProcessId from : group.links.processes()) {
+    const SetLinkFaults settings = group.links.settings_of(from);
+    if (settings.clients.value_or(LinkFault{}).is_cut() || !settings.cut_clients.empty())
+      faults.emplace(from.replica, kAllClients);
+    for (const auto& [to, link] : settings.links) {
+      if (link.is_cut() || group.links.is_cut({from, {to}})) faults.emplace(from.replica, to);
+    }
+  }
   return faults;
 }
 

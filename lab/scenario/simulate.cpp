@@ -167,7 +167,7 @@ class SimulatedTestbed : public Testbed {
     std::set<ReplicaId> ids;
     for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
       const sim::HostCondition& condition = world_.host(host).condition();
-      if (world_.host(host).is_up() && !condition.is_dying && condition.awaits_end_of_process())
+      if (world_.host(host).is_up() && !condition.is_dying && (condition.sends_left || condition.commits_left))
         ids.insert(world_.host(host).id());
     }
     return ids;

@@ -20,7 +20,7 @@ struct Totals {
   std::uint64_t seeds = 0, commands = 0, slots = 0, simulated_ms = 0;
   std::vector<FailedSeed> failures;  // by seed
   FaultCounts faults;
-  std::uint64_t trace_hash = 0;  // covers all seeds; does not depend on the number of processes
+  std::uint64_t trace_hash = 0;  // of all seeds; unless they end early, it is the same for any `jobs`
 };
 
 using RunSeed = std::function<RunResult(std::uint64_t seed)>;

@@ -21,8 +21,8 @@ constexpr std::uint32_t kLastAttempts = 4;
 
 }  // namespace
 
-Run::Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare)
-    : is_beyond_budget_(is_beyond_budget), world_(options) {
+Run::Run(const ClusterOptions& options, bool may_be_unsafe, const std::function<void(Cluster&)>& prepare)
+    : may_be_unsafe_(may_be_unsafe), world_(options) {
   if (options.may_change) oracles_ = std::make_unique<ReconfigOracles>(world_);
   else oracles_ = make_engine_oracles(world_, world_.group().history().latest());
   if (prepare) prepare(world_);
@@ -48,7 +48,7 @@ RunResult Run::outcome() const {
   return out;
 }
 
-audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).report(); }
+audit::Report Run::audit() { return AuditOracle(world_, may_be_unsafe_, oracles_->decided_twice()).report(); }
 
 // How long the healed cluster may take to answer every request. A client may just have begun its longest timeout.
 std::uint64_t Run::liveness_timeout_ms() const {
@@ -66,7 +66,7 @@ std::uint64_t Run::liveness_timeout_ms() const {
 bool Run::advance(std::uint64_t until_ms) {
   while (world_.now_ms() < until_ms && !found_) {
     world_.run_for(std::min(kTickMs, until_ms - world_.now_ms()));
-    if (is_beyond_budget_) continue;
+    if (may_be_unsafe_) continue;
     found_ = oracles_->violation();
     const bool tolerates_liars = world_.options().max_byzantine() > 0 || world_.options().byzantine.empty();
     if (!found_ && tolerates_liars) found_ = world_.reported_violation();
@@ -89,7 +89,7 @@ void Run::end_faults() {
 void Run::check_recovery() {
   if (found_) return;
   const ClusterOptions& o = world_.options();
-  if (is_beyond_budget_) {
+  if (may_be_unsafe_) {
     advance(world_.now_ms() + kTransferMs);
   } else {
     check_liveness();
@@ -99,8 +99,8 @@ void Run::check_recovery() {
   if (!found_ && o.lies_end) check_former_byzantine();
   // An audit takes a tenth of a run's time, so only some seeds get one. A run with more than f Byzantine replicas
   // always does, unless the engine signs nothing, so that the stores prove nothing.
-  const bool is_audited = is_beyond_budget_ ? o.descriptor().signs : o.seed % kAuditedEvery == 0;
-  if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
+  const bool is_audited = may_be_unsafe_ ? o.descriptor().signs : Random(o.seed).below(kAuditedEvery) == 0;
+  if (!found_ && is_audited) found_ = AuditOracle(world_, may_be_unsafe_, oracles_->decided_twice()).run();
 }
 
 // The bound of docs/protocol.md, "Why no client starves", for a group whose timeouts may have grown to their cap.
@@ -194,7 +194,7 @@ void Run::check_liveness() {
 }
 
 void Run::check_stores() {
-  if (found_ || is_beyond_budget_) return;
+  if (found_ || may_be_unsafe_) return;
   const std::string problem = world_.violation();
   if (!problem.empty()) found_ = Violation{"stores", problem};
 }

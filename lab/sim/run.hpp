@@ -21,8 +21,9 @@ struct RunResult {
 // A simulated cluster with its oracles. Time stops at the first violation. One thread.
 class Run {
  public:
-  // `prepare` is called before time begins, to attach a trace. `is_beyond_budget` means more than f Byzantine replicas.
-  Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare);
+  // `prepare` is called before time begins, to attach a trace. `may_be_unsafe` means more than f Byzantine replicas,
+  // or a protocol that lacks a rule.
+  Run(const ClusterOptions& options, bool may_be_unsafe, const std::function<void(Cluster&)>& prepare);
 
   Cluster& world() { return world_; }
   // Lets time pass until `until_ms`. Returns false once a violation is found.
@@ -36,7 +37,7 @@ class Run {
   std::optional<std::string> await_answers();
 
   const std::optional<Violation>& violation() const { return found_; }
-  // With more than f Byzantine replicas, what the oracles see does not count as a violation of the run.
+  // If the run may be unsafe, what the oracles see does not count as a violation.
   const Oracles& oracles() const { return *oracles_; }
   audit::Report audit();
   RunResult outcome() const;
@@ -54,7 +55,7 @@ class Run {
   bool is_change_over();
   std::string describe_replicas();
 
-  const bool is_beyond_budget_;
+  const bool may_be_unsafe_;
   const MemoizationScope memoization_;
   Cluster world_;
   std::unique_ptr<Oracles> oracles_;

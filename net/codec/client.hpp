@@ -49,8 +49,7 @@ struct SetFaults {
   std::optional<std::string> scenario = {};  // a scenario's TOML text, whose rules then apply; empty: no rules
   // For each peer that runs as twins (two processes with one key): the second one's port. Both get the same frames.
   std::map<ReplicaId, std::uint16_t> twins = {};
-  // All faults of its host so far, as the steps of a scenario. So a repeated frame changes nothing. Empty: they all
-  // end.
+  // All faults of its host so far, as a scenario's steps, so a repeated frame changes nothing. Empty: they all end.
   std::optional<std::string> host = {};
   bool operator==(const SetFaults&) const = default;
 };

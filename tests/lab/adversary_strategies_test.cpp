@@ -10,6 +10,7 @@
 #include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/filters.hpp"
 
 namespace adversary_strategies_test {
 
@@ -163,7 +164,7 @@ BOOST_AUTO_TEST_CASE(censor_serves_all_but_one_until_it_is_replaced) {
 BOOST_AUTO_TEST_CASE(censor_cuts_out_what_it_learned_as_a_backup) {
   Group group(1, "censor:client=3");
   group.serve(1);
-  group.cluster.network().isolate(0);
+  testing::keep_from(group.cluster, 0);
   const std::size_t censored = group.reserve(3);
   group.cluster.run_until([&] { return group.view() == 1; }, 20'000);
   BOOST_TEST_REQUIRE(group.view() == 1u);

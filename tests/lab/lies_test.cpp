@@ -75,9 +75,11 @@ BOOST_AUTO_TEST_CASE(an_idle_liar_gets_advice_unless_the_file_expects_it) {
 
   const std::string rule = "[[rule]]\nfrom = [3]\nmessage = 'reply'\naction = 'mutate'\nfield = 'accepted'\n";
   BOOST_TEST(differences_of(idle + rule).at(0).contains("never lied as its strategy says"));
-  const std::string crash = "[[step]]\naction = 'crash-at-commit'\nreplica = 3\nskip = ";
-  BOOST_TEST(differences_of(crash + "1000000").at(0).contains("never struck"));
-  BOOST_TEST(differences_of(crash + "1").empty());
+  for (const std::string action : {"crash-at-commit", "disk-full"}) {
+    const std::string step = "[[step]]\naction = '" + action + "'\nreplica = 3\nskip = ";
+    BOOST_TEST(differences_of(step + "1000000").at(0).contains("never struck"));
+    BOOST_TEST(differences_of(step + "1").empty());
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

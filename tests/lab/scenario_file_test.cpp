@@ -59,6 +59,9 @@ const std::vector<Form> kForms = {
     {"step = [{action = 'book'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-1\"\ncommand = \"reserve --voyage V1 --class S --booking step-1\"\n",
      "at the start, desk-1 sends: reserve --voyage V1 --class S --booking step-1"},
+    {"step = [{action = 'book', command = 'close-voyage --voyage a,b'}]",
+     "[[step]]\naction = \"book\"\nclient = \"desk-1\"\ncommand = \"close-voyage --voyage a\\\\,b\"\n",
+     "at the start, desk-1 sends: close-voyage --voyage a\\,b"},
     {"step = [{action = 'book', client = 'desk-2', command = 'hold --ttl=5 --suite S12 --booking 8841'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-2\"\n"
      "command = \"hold --voyage V1 --suite S12 --booking 8841 --ttl 5\"\n",

@@ -1,6 +1,7 @@
 // The directed scenarios for the mutants of configurations.
 #include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/rosters.hpp"
+#include "tests/support/filters.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::testing::chain_test {
@@ -30,7 +31,7 @@ BOOST_AUTO_TEST_CASE(begins_uncertified) {
 BOOST_AUTO_TEST_CASE(end_vote_unnamed) {
   ReconfigCluster world(changing("pbft", 3));
   const Reconfigure reconfigure = world.prepare({});
-  world.network().isolate(2);
+  testing::keep_from(world, 2);
   world.ask_group(reconfigure);
   world.soon([&] { return world.configurations() == 2; });
   Reconfiguration reconfiguration = world.group().history().reconfigurations().at(0);
@@ -157,7 +158,7 @@ BOOST_AUTO_TEST_CASE(learner_runs_ahead) {
 BOOST_AUTO_TEST_CASE(leaves_at_once) {
   ReconfigCluster world(changing("pbft"));
   const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6, 7}, .remove = {0, 1, 2, 3}});
-  world.network().partition({{0, 1, 2, 3}, {4, 5, 6, 7}});
+  testing::keep_within(world, {{0, 1, 2, 3}, {4, 5, 6, 7}});
   world.ask_group(reconfigure);
   world.run_for(500);
   world.check_safe_and_live();

@@ -98,7 +98,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   cluster.clients().submit(0, booking::Open{"V", "C", 30, {}});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 10'000));
   cluster.run_for(1000);
-  cluster.host(3).disk().set_full(true);
+  cluster.host(3).condition().is_disk_full = true;
   for (std::uint32_t desk = 1; desk <= 8; ++desk)
     cluster.clients().submit(desk, booking::Reserve{{{"V"}, std::nullopt, "C"}, std::to_string(desk)});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.host(3).replica().is_paused(); }, 10'000));
@@ -111,14 +111,14 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
              tries);  // the waiting transaction, however large, costs nothing meanwhile
   const EngineStatus status = cluster.host(3).status();
   BOOST_TEST(status.role == ReplicaRole::paused);
-  BOOST_TEST(status.waiting_for == "disk space: memory: full");
+  BOOST_TEST(status.waiting_for == "disk space: replica 3: an injected full disk");
   BOOST_TEST(cluster.host(3).condition().sends == said);
   BOOST_TEST(cluster.host(3).replica().counters().replies == answered);
   BOOST_TEST(cluster.host(3).replica().executed().value == stood_at.value);
   BOOST_TEST(cluster.host(3).rejected(RejectReason::full_disk) > 0u);
   BOOST_TEST(cluster.host(0).status().executed.value > stood_at.value);  // the others went on
 
-  cluster.host(3).disk().set_full(false);
+  cluster.host(3).condition().is_disk_full = false;
   BOOST_TEST(cluster.run_until(
       [&] { return cluster.host(3).replica().executed() == cluster.host(0).replica().executed(); }, 60'000));
   BOOST_TEST(!cluster.host(3).replica().is_paused());

@@ -1,4 +1,4 @@
-// The faults that stop, start or turn a replica's process.
+// The faults that stop or start a replica's process, or make it Byzantine.
 #pragma once
 
 #include "lab/adversary/strategies.hpp"

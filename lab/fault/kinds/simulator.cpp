@@ -40,14 +40,12 @@ void roll_back(sim::Cluster& world, sim::Host& host, const MemoryDisk& old) {
 bool FlipBit::apply(sim::Cluster& world) const {
   sim::Host& host = world.host(replica.value);
   if (!world.group_changes().may_lose(host)) return false;
-  Random random(seed);
-  const auto chosen = host.disk().key_at(random.below(host.disk().size()));
+  const auto chosen = host.disk().key_at(seed % std::max<std::size_t>(1, host.disk().size()));
   if (!chosen) return false;
   if (host.is_up()) host.crash();
   const auto& [table, key] = *chosen;
-  const std::uint64_t byte = random.below(64), bit = random.below(8);
   if (loses_record()) host.disk().lose(table, key);
-  else if (!host.disk().damage(table, key, byte, static_cast<std::uint8_t>(1u << bit))) return false;
+  else if (!host.disk().damage(table, key, seed / 7 % 64, static_cast<std::uint8_t>(1u << (seed % 8)))) return false;
 
   host.condition().is_lost = !host.start();
   world.context().count(host.condition().is_lost ? "damage-refused" : "damage-repaired");
@@ -82,10 +80,6 @@ void SendFrames<kIsFlood>::apply(sim::Cluster& world) const {
 }
 template struct SendFrames<false>;
 template struct SendFrames<true>;
-
-std::string LyingClient::describe(const Group&) const {
-  return fmt::format("a lying client {}", sim::Attacker::describe_byzantine_client(seed));
-}
 
 void LyingClient::apply(sim::Cluster& world) const { world.faults().attacker().act_as_byzantine_client(seed); }
 

@@ -96,7 +96,16 @@ struct LyingClient {
 
   static constexpr Kind kKind{"lying-client"};
   static void fields(auto& f, auto& visit) { visit(kSeed, f.seed); }
-  std::string describe(const Group&) const;
+  std::string describe(const Group&) const {
+    constexpr std::array kDoes = {"sends two requests under one number",
+                                  "uses the highest request number",
+                                  "skips 300 request numbers",
+                                  "signs a request in another client's name",
+                                  "tries to take the bookings and leases of others",
+                                  "sends 20 requests at once"};
+    return fmt::format("a lying client {}",
+                       seed % 9 < kDoes.size() ? kDoes[seed % 9] : "sends a request with a bad signature");
+  }
   void apply(sim::Cluster& world) const;
 };
 

@@ -15,7 +15,7 @@ struct Draft {
   sim::ClusterOptions options = {};  // its liars and twins become steps at the end
   std::vector<Step> faults = {}, commands = {};
   std::uint64_t faults_end_ms = kFaultPhaseMs;
-  std::uint32_t budget = 0;  // how many more replicas may be made faulty for good
+  std::uint32_t faults_left = 0;  // how many more replicas may be made faulty for good
   bool is_brutal = false;
   bool is_beyond_bound = false;  // more than f replicas lie on purpose
 
@@ -44,8 +44,7 @@ fault::Split split_of(std::uint64_t sides, std::uint32_t hosts);
 // --- changes.cpp
 
 inline constexpr std::uint32_t kSpareHosts = 4;
-// Adds spare hosts and changes, and faults that are aimed at them. The cluster keeps each configuration within f
-// faults.
+// Adds spare hosts and changes, and faults that are aimed at them. No configuration gets more than f faults.
 void draw_changes(Draft& draft);
 void draw_reconfiguration(Draft& draft);  // of Profile::reconfig
 

@@ -32,7 +32,7 @@ class ScenarioDraw : private Draft {
     options.sessions = one_in(3) ? 2 : 1;
     options.real_crypto = one_in(16);
     options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
-    if (lab_.survives_lost_stores) budget = options.descriptor().quorums(options.replicas).f;
+    if (lab_.survives_lost_stores) faults_left = options.quorums().f;
     lab_.draw_options(options, random);
   }
 
@@ -110,7 +110,7 @@ class ScenarioDraw : private Draft {
   }
 
   bool may_draw_lies() const {
-    return given_.byzantine.empty() && options.max_byzantine() > 0 && budget > 0 && !strategies_.empty();
+    return given_.byzantine.empty() && options.max_byzantine() > 0 && faults_left > 0 && !strategies_.empty();
   }
   std::string_view any_strategy() { return strategies_[random.below(strategies_.size())]; }
 
@@ -140,11 +140,11 @@ class ScenarioDraw : private Draft {
 
   void draw_byzantine() {
     if (!given_.byzantine.empty()) {
-      budget -= std::min(budget, static_cast<std::uint32_t>(given_.byzantine.size()));
+      faults_left -= std::min(faults_left, static_cast<std::uint32_t>(given_.byzantine.size()));
       return;
     }
     if (!may_draw_lies() || !chooses(55)) return;
-    const std::uint64_t count = random.between(1, budget);
+    const std::uint64_t count = random.between(1, faults_left);
     for (std::uint64_t i = 0; i < count; ++i) {
       std::string strategy = with_option(any_strategy());
       if (random.percent(30))
@@ -153,7 +153,7 @@ class ScenarioDraw : private Draft {
       const std::uint64_t among = random.percent(60) ? 2 : options.replicas;
       options.byzantine[static_cast<std::uint32_t>(random.below(among))] = strategy;
     }
-    budget -= static_cast<std::uint32_t>(options.byzantine.size());
+    faults_left -= static_cast<std::uint32_t>(options.byzantine.size());
   }
 
   // Gives each Byzantine replica its own period of lying. In half of the seeds, these periods may overlap.
@@ -170,7 +170,7 @@ class ScenarioDraw : private Draft {
     }
     options.lies_end = true;
     is_beyond_bound = options.byzantine.size() > options.max_byzantine();
-    budget = 0;  // the final check crashes f replicas, so no other may be lost
+    faults_left = 0;  // the final check crashes f replicas, so no other may be lost
   }
 
   std::string with_option(std::string_view strategy) {
@@ -196,14 +196,14 @@ class ScenarioDraw : private Draft {
   void add_flooder() {
     if (!may_draw_lies() || !options.byzantine.empty()) return;
     options.byzantine[any_replica().value] = "";
-    --budget;
+    --faults_left;
   }
 
   // A rack fails: replicas that would lead one after another go down together.
   void crash_in_a_row() {
     const std::uint64_t ms = random.below(kFaultPhaseMs);
     const std::uint32_t first = any_replica().value;
-    for (std::uint32_t i = 0; i < budget; ++i)
+    for (std::uint32_t i = 0; i < faults_left; ++i)
       add(ms, fault::Crash{ReplicaId((first + i) % options.replicas)}, fault::RestartAll{}, 4000, 12'000);
   }
 
@@ -213,7 +213,7 @@ class ScenarioDraw : private Draft {
     is_beyond_bound = true;
     options.max_delay_ms = random.between(1, 40);
     std::set<std::uint32_t> liars{static_cast<std::uint32_t>(random.below(2))};  // one of them leads early
-    while (liars.size() < budget + 1) liars.insert(any_replica().value);
+    while (liars.size() < faults_left + 1) liars.insert(any_replica().value);
     for (const std::uint32_t id : liars) {
       std::set<std::uint32_t> others = liars;
       others.erase(id);

@@ -15,8 +15,8 @@ std::int64_t draw_offset_ms(Draft& d) { return (static_cast<std::int64_t>(d.rand
 
 // A replica without its store counts among the f faulty ones, as a Byzantine one does.
 bool may_lose_store(Draft& d, ReplicaId replica) {
-  if (d.budget == 0 || d.options.byzantine.contains(replica.value)) return false;
-  --d.budget;
+  if (d.faults_left == 0 || d.options.byzantine.contains(replica.value)) return false;
+  --d.faults_left;
   return true;
 }
 
@@ -33,8 +33,8 @@ void draw_pause(Draft& d, Aim a) {
 
 // The others may refuse a replica that was rolled back. It then counts among the f faulty ones.
 void draw_roll_back(Draft& d, Aim a) {
-  if (lab_of(d.options.engine).rollback_barrier == nullptr || d.budget == 0) return;
-  --d.budget;
+  if (lab_of(d.options.engine).rollback_barrier == nullptr || d.faults_left == 0) return;
+  --d.faults_left;
   const std::uint64_t after_ms = d.random.between(100, 3000);
   d.faults_end_ms = std::max(d.faults_end_ms, a.ms + after_ms);
   d.add(a.ms, fault::RollBack{a.replica, after_ms});

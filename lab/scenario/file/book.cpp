@@ -67,6 +67,14 @@ FlagValues read_flags(const BookingVerb& verb, const std::vector<std::string>& w
   return values;
 }
 
+// In a file, the name of a single voyage may have a bare comma.
+void escape_commas(std::string& name) {
+  for (std::size_t i = 0; i < name.size(); ++i) {
+    if (name[i] == '\\') ++i;
+    else if (name[i] == ',') name.insert(i++, "\\");
+  }
+}
+
 // Throws UserError.
 booking::Command read_command(const std::string& text, std::size_t step_number) {
   const std::vector<std::string> words = split_words(text);
@@ -75,7 +83,10 @@ booking::Command read_command(const std::string& text, std::size_t step_number) 
 
   if ((verb.name == "reserve" || verb.name == "hold") && !values.contains("--suite"))
     values.insert({"--class", {std::string(kLoadClass)}});
+  if (verb.name == "show" && values.contains("--epoch")) values["--epoch"] = {""};  // a file may give it any value
   for (const BookingFlag& flag : verb.flags) {
+    if (flag.name == "--voyage" && flag.takes == BookingFlag::Takes::text && values.contains(flag.name))
+      escape_commas(values[flag.name].front());
     if (!flag.is_required || values.contains(flag.name)) continue;
     if (flag.name == "--voyage") values[flag.name] = {std::string(kLoadVoyage)};
     else if (flag.name == "--booking") values[flag.name] = {fmt::format("step-{}", step_number)};

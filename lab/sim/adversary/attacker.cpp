@@ -64,18 +64,6 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
   }
 }
 
-std::string_view Attacker::describe_byzantine_client(std::uint64_t how) {
-  switch (how % 9) {
-    case 0: return "sends two requests under one number";
-    case 1: return "uses the highest request number";
-    case 2: return "skips 300 request numbers";
-    case 3: return "signs a request in another client's name";
-    case 4: return "tries to take the bookings and leases of others";
-    case 5: return "sends 20 requests at once";
-    default: return "sends a request with a bad signature";
-  }
-}
-
 // Lets a Byzantine replica forward forged messages of another replica, since any replica may forward signed messages.
 std::uint64_t Attacker::impersonate(std::uint64_t how) {
   const LabDescriptor& lab = lab_of(context_.options.engine);

@@ -5,7 +5,7 @@
 
 namespace breakwater::sim {
 
-// A function with a result returns how many messages it has replayed or forged.
+// A function with a result returns how often it has acted.
 class Attacker {
  public:
   Attacker(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients)
@@ -13,7 +13,6 @@ class Attacker {
 
   std::uint64_t replay_old(std::uint64_t how_many);
   void act_as_byzantine_client(std::uint64_t how);
-  static std::string_view describe_byzantine_client(std::uint64_t how);
   std::uint64_t impersonate(std::uint64_t how);
   std::uint64_t leak_keys();
   void start_stream(const Stream::Source& source);

@@ -8,7 +8,7 @@ LateCall draw_late_call(ReplicaId replica, std::uint64_t seed, std::uint64_t now
   using namespace booking;
   Random random(seed);
   const BookingId id = fmt::format("late-{}", now_ms);
-  const std::uint64_t number = random.between(1, 24);  // of a planned booking, which usually belongs to this client
+  const std::uint64_t number = random.between(1, 24);  // of a drawn booking, which usually belongs to this client
   const Target target{{"V"}, std::nullopt, "A"};
   LateCall call{static_cast<std::uint32_t>(1 + number % kDesks), Reserve{target, id}};
   call.key = fmt::format("key-{}", random.below(4));  // few, so that calls and clients sometimes share one
@@ -101,11 +101,10 @@ void Caller::count_effects() {
   if (first.status == CallStatus::deadline_passed) ++context_.counts["deadline-passed"];
   if (second.status == CallStatus::table_full) ++context_.counts["call-table-full"];
   if (first.sequence <= second.sequence) return;
-  const std::string name = "late-attempt";
-  ++context_.counts[name];
-  ++context_.counts[fmt::format("{}-from-{}", name, kHolders[static_cast<std::size_t>(call_.holder)])];
+  context_.count("late-attempt");
+  context_.count(fmt::format("late-attempt-from-{}", kHolders[static_cast<std::size_t>(call_.holder)]));
   if (first.result && first.result->reason == booking::Reason::booking_cancelled)
-    ++context_.counts[name + "-at-tombstone"];
+    context_.count("late-attempt-at-tombstone");
 }
 
 }  // namespace breakwater::sim

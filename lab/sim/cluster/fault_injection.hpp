@@ -1,4 +1,5 @@
-// Stops, starts and turns the processes of a simulated cluster. lab/fault/ has the faults that ask for that.
+// Stops and starts the processes of a simulated cluster, or makes them lie. lab/fault/ has the faults that ask for
+// that.
 #pragma once
 
 #include "lab/injection/processes.hpp"
@@ -20,7 +21,7 @@ class Faults final : public Processes {
   bool pause(ReplicaId id, std::uint64_t ms) override;
   bool wipe_store(ReplicaId id) override;  // unless a configuration would then have more than f faults
   void start_twin(ReplicaId id) override;  // unless there is one
-  // The caller guarantees a Byzantine replica, and a strategy of its engine.
+  // The caller guarantees a replica that may lie, and a strategy of its engine.
   void set_strategy(ReplicaId id, const std::string& strategy) override;
   // It also ends the loss of messages. Hostile frames go on, and stalled connections stay as they are.
   void recover() override;

@@ -43,7 +43,7 @@ bool GroupChanges::is_within_budget(const Configuration& configuration, const st
 
 // A configuration must stay within f faults from the time that it is planned until the next configuration has begun.
 bool GroupChanges::may_lose(const Host& host) const {
-  if (!context_.options.may_change) return true;  // a seed keeps to the budget
+  if (!context_.options.may_change) return true;  // a seed loses at most f stores
   if (host.is_free()) return false;
   const std::deque<ChainEntry>& entries = history_.entries();
   if (entries.size() > 1 && !has_begun() && !is_within_budget(entries[entries.size() - 2].configuration, {host.id()}))

@@ -167,19 +167,6 @@ void Network::replay(const Sample& sample, std::uint64_t delay_ms) {
   });
 }
 
-void Network::partition(std::vector<std::vector<std::uint32_t>> sides) {
-  filter([sides = std::move(sides)](ReplicaId from, ReplicaId to, const Message&) {
-    return std::ranges::any_of(sides, [&](const auto& side) {
-      return std::ranges::count(side, from.value) > 0 && std::ranges::count(side, to.value) > 0;
-    });
-  });
-}
-
-void Network::isolate(std::uint32_t replica) {
-  filter(
-      [replica](ReplicaId from, ReplicaId to, const Message&) { return from.value != replica && to.value != replica; });
-}
-
 // The backlog of a link that was throttled arrives at once. It would otherwise trickle in for minutes, after newer
 // frames.
 void Network::on_cut_or_heal() {

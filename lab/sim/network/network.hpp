@@ -52,10 +52,8 @@ class Network {
   void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1);
   void replay(const Sample& sample, std::uint64_t delay_ms);
 
-  // Each of these four replaces the previous filter.
+  // Each of these two replaces the previous filter.
   void filter(Filter filter) { filter_ = std::move(filter); }
-  void partition(std::vector<std::vector<std::uint32_t>> sides);
-  void isolate(std::uint32_t replica);
   void heal() { filter_ = nullptr; }
 
   Links& links() { return links_; }
@@ -84,7 +82,7 @@ class Network {
   std::uint64_t next_connection() { return ++connections_; }
   std::uint64_t now_ms() const { return context_.now_ms(); }
   bool closes_links() const { return context_.options.closes_links; }
-  void count(const char* event) { ++context_.counts[event]; }
+  void count(const char* event) { context_.count(event); }
   void report(Violation violation) { context_.report(std::move(violation)); }
 
  private:

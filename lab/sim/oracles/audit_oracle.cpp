@@ -37,7 +37,7 @@ std::optional<Violation> AuditOracle::run() {
   if (world_.options().may_change) return run_across_reconfigurations();
   Disks disks = copy_disks();
   // Byzantine replicas that broke agreement would destroy their stores, so the others' stores must prove the violation.
-  if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.options().is_byzantine(d.first); });
+  if (may_be_unsafe_) std::erase_if(disks, [&](const auto& d) { return world_.options().is_byzantine(d.first); });
   if (disks.size() < 2) return std::nullopt;
   std::string problem = find_error(run_audit(disks), std::nullopt);
   if (!problem.empty()) return Violation{"proofs", problem};
@@ -77,7 +77,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
       world_.faults().counts().contains("lying-client") && !world_.options().byzantine.empty();
   if (may_have_colluded)
     std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("no valid signature"); });
-  else if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
+  else if (problem.empty() && report.signatures.requests_forged != 0 && !may_be_unsafe_)
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
@@ -130,7 +130,7 @@ std::string AuditOracle::find_error(const audit::Report& report, std::optional<s
   }
   if (report.verdict == audit::Verdict::safe && !report.sales_are_known)
     return "the audit says safe, though it has not recomputed the slots";
-  if (report.violated() && !is_beyond_budget_) return "the audit says violated, though there was no violation";
+  if (report.violated() && !may_be_unsafe_) return "the audit says violated, though there was no violation";
   const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
   if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";
   return "";

@@ -21,9 +21,9 @@ audit::AuditedGroup audited_group(const Cluster& world);
 class AuditOracle {
  public:
   // `decided_twice`: slots for which correct replicas ever archived certificates of two batches.
-  AuditOracle(Cluster& world, bool is_beyond_budget, const std::set<SequenceNumber>& decided_twice)
+  AuditOracle(Cluster& world, bool may_be_unsafe, const std::set<SequenceNumber>& decided_twice)
       : world_(world),
-        is_beyond_budget_(is_beyond_budget),
+        may_be_unsafe_(may_be_unsafe),
         random_(world.options().seed * 15485863 + 11),
         decided_twice_(decided_twice) {}
 
@@ -42,7 +42,7 @@ class AuditOracle {
   MemoryDisk forged_store(MemoryDisk& genuine, std::uint32_t id) const;
 
   Cluster& world_;
-  const bool is_beyond_budget_;
+  const bool may_be_unsafe_;
   Random random_;
   const std::set<SequenceNumber>& decided_twice_;
 };

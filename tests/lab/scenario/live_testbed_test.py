@@ -41,6 +41,13 @@ step = [{at_slot = 2, action = "skew-clock", replica = 1, by_ms = 3600000},
         {at_slot = 6, action = "crash-at-commit", replica = 2, skip = 1}, {after_ms = 1000, action = "recover"}]
 expect = {safe = true, live = true, max_ms = "500.."}
 """
+FREED_DISK = """
+engine = "raft"
+step = [{at_slot = 3, action = "disk-full", replica = 1}, {after_ms = 300, action = "free-disk", replica = 1},
+        {after_ms = 300, action = "restart", replica = 1}, {after_ms = 500, action = "crash", replica = 2},
+        {action = "book"}]
+expect = {live = true}
+"""
 
 
 class LiveTestbed(ClusterTest):
@@ -87,6 +94,9 @@ class LiveTestbed(ClusterTest):
     def test_faults_of_clocks_and_disks_do_the_same_as_in_the_simulator(self):
         self.assertTrue(self.play(FAULTS_OF_HOSTS)["as_expected"])
         self.assertEqual(run_program("scenario", "run", self.cluster.tmp / "scenario.toml").returncode, 0)
+
+    def test_a_freed_disk_stays_free_after_a_restart(self):
+        self.assertTrue(self.play(FREED_DISK)["as_expected"])
 
     def test_an_answer_that_no_log_has_is_reported(self):
         verdict = self.play(FALSE_ANSWERS)

@@ -5,6 +5,7 @@
 #include "lab/sim/cluster/cluster.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/filters.hpp"
 
 namespace breakwater::sim::catch_up_test {
 namespace {
@@ -156,7 +157,7 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_that_was_rolled_back_is_refused_or_catches_
     fault::inject(world, fault::RollBack{ReplicaId(group.late), 500});
     group.sell(5, 1);
     world.run_for(300);
-    world.network().isolate(group.late);
+    testing::keep_from(world, group.late);
     world.run_for(100);
     BOOST_REQUIRE(world.host(group.late).status().executed < world.host(group.leader).status().executed);
     if (leader_restarts) {

@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
 BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_violation) {
   constexpr std::uint64_t kBadSignatureAndAuthenticators = 6;  // see Attacker::act_as_byzantine_client
   ClusterOptions options;
-  options.seed = 0;  // its world is audited
+  options.seed = 6;  // its world is audited
   options.may_change = true;
   options.spare_hosts = 4;
   options.byzantine[0] = "favour:client=5";

@@ -8,6 +8,7 @@
 #include "raft/messages.hpp"
 #include "store/layout.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/filters.hpp"
 #include "tests/support/sample.hpp"
 
 namespace breakwater::sim::raft_test {
@@ -179,7 +180,7 @@ BOOST_AUTO_TEST_CASE(a_leader_without_a_majority_steps_down) {
   group.sell(5);
   group.expect_answered();
   const std::uint32_t stale = *group.leader();
-  group.world.network().isolate(stale);
+  testing::keep_from(group.world, stale);
   const SequenceNumber before = group.world.host(stale).status().chosen;
   BOOST_TEST(
       group.world.run_until([&] { return group.world.host(stale).status().role != ReplicaRole::leader; }, 10'000));
@@ -194,7 +195,7 @@ BOOST_AUTO_TEST_CASE(a_leader_without_a_majority_steps_down) {
 BOOST_AUTO_TEST_CASE(an_isolated_follower_disturbs_nobody) {
   Group group;
   const std::uint32_t leader = *group.leader();
-  group.world.network().isolate(group.follower());
+  testing::keep_from(group.world, group.follower());
   group.world.run_for(20'000);
   group.world.network().heal();
   group.sell(5);
@@ -365,7 +366,7 @@ BOOST_AUTO_TEST_CASE(a_cut_off_leader_answers_no_read) {
   group.sell(3);
   group.expect_answered();
   const std::uint32_t stale = *group.leader();
-  group.world.network().isolate(stale);
+  testing::keep_from(group.world, stale);
   const std::size_t call = group.world.clients().submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.world.run_for(250);  // before its client asks the others
   BOOST_TEST(!group.world.clients().submission(call).result.has_value());

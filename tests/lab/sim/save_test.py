@@ -186,6 +186,18 @@ class Shrink(InFolder):
             ["2 crashes", "3 crashes"],
         )
 
+    def test_a_partition_that_has_healed_is_not_blamed(self):
+        self.play(
+            "slots = 5\n"
+            + step("", "crash", "replica = [2, 3]")
+            + step("", "partition", "groups = [[0, 1], [2, 3]]")
+            + step("after_ms = 50", "heal", "")
+            + step("", "clog", "from = 0\nto = 1\nms = 1")
+        )
+        self.report("scenario", "shrink", "x.toml")
+        steps = self.report("scenario", "run", "x.toml")["steps"]
+        self.assertEqual([each["step"][-9:] for each in steps], ["2 crashes", "3 crashes"])
+
     def test_a_file_that_does_not_fail_stays(self):
         self.play("slots = 2")
         self.assertEqual(self.breakwater("scenario", "shrink", "x.toml").returncode, 1)

@@ -194,7 +194,6 @@ BOOST_AUTO_TEST_CASE(the_canary_fails) {
   BOOST_TEST(!outcome.violation->property.empty());
 }
 
-// Also within the seeds of one remainder, such as the fourth that is audited.
 BOOST_AUTO_TEST_CASE(each_two_choices_of_a_seed_occur_in_every_combination) {
   std::set<std::tuple<std::size_t, bool, std::size_t, bool>> seen;
   std::size_t count = 0;

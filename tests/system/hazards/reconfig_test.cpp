@@ -6,6 +6,7 @@
 #include "raft/messages.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/filters.hpp"
 #include "tests/support/install_counter.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
@@ -63,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_newcomer_that_misses_the_certificate_asks_the_members_of_
 BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
   ReconfigCluster world(changing("pbft", 3));
   const Reconfigure reconfigure = world.prepare({});
-  world.network().isolate(2);
+  testing::keep_from(world, 2);
   world.ask_group(reconfigure);
   BOOST_REQUIRE(world.soon([&] { return world.configurations() == 2; }));
   const Reconfiguration genuine = world.group().history().reconfigurations().at(0);
@@ -87,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_genuine_certificate_fits_no_other_successor) {
 BOOST_AUTO_TEST_CASE(liars_and_a_late_member_cannot_revive_a_configuration) {
   ReconfigCluster world(changing("pbft", 3));
   const Reconfigure reconfigure = world.prepare({.add = {4, 5, 6}});
-  world.network().isolate(2);
+  testing::keep_from(world, 2);
   world.ask_group(reconfigure);
   world.run_for(500);
   const Configuration& first = world.group().history().entries().front().configuration;
@@ -481,7 +482,7 @@ BOOST_AUTO_TEST_CASE(a_newcomer_does_not_fetch_one_state_after_the_other) {
   Replica& newcomer = world.host(4).replica();
   newcomer.add_observer(installs);
   for (int absence = 0; absence < 6; ++absence) {
-    world.network().isolate(4);
+    testing::keep_from(world, 4);
     for (int i = 0; i < 12; ++i) world.pass_checkpoint();
     world.network().heal();
     world.network().filter([](ReplicaId, ReplicaId, const Message& m) {  // so that it chooses before slots arrive

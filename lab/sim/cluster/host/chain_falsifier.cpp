@@ -85,7 +85,8 @@ CatchUpResponse ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigur
 }
 
 ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
-  const bool hides_all = Random(context_.options.seed * 107 + host_.index).below(3) == 0;  // for the whole run
+  // With another factor, the liars of tests/lab/sim/runs/newcomer_misses_the_change.toml may no longer hide.
+  const bool hides_all = Random(context_.options.seed * 107 + host_.index).below(3) == 0;
   if (hides_all) return {};
   if (context_.random.percent(40)) return answer;
   ++context_.counts["false-chain"];

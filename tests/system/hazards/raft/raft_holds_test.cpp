@@ -4,6 +4,7 @@
 
 #include "crypto/batch.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/filters.hpp"
 #include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
@@ -51,7 +52,7 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
 BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
   RaftFixture fixture({{1, "silent"}}, 5);
   fixture.open();
-  fixture.world.network().partition({{0, 1}, {2, 3, 4}});
+  testing::keep_within(fixture.world, {{0, 1}, {2, 3, 4}});
   fixture.world.run_for(3'000);
   bool ever_led = false;
   for (int i = 0; i < 200; ++i) {
@@ -89,7 +90,7 @@ BOOST_AUTO_TEST_CASE(hazard_25_raft_full_disk_pauses_the_replica) { expect_world
 BOOST_AUTO_TEST_CASE(hazard_28_raft_even_split) {
   RaftFixture fixture({}, 4);
   fixture.open();
-  fixture.world.network().partition({{0, 1}, {2, 3}});
+  testing::keep_within(fixture.world, {{0, 1}, {2, 3}});
   fixture.world.run_for(1'500);  // the leader notices
   fixture.reserve(1, 101);
   BOOST_TEST(!fixture.answered(10'000));
@@ -174,7 +175,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_gets_a_snapshot_after_a_rollback_leads_with
   fault::inject(world, fault::RollBack{ReplicaId(follower), 2000});
   sell(20);
   world.run_for(start_ms + 1900 - world.now_ms());
-  world.network().isolate(follower);
+  testing::keep_from(world, follower);
   BOOST_REQUIRE(world.run_until([&] { return world.faults().counts().contains("rollback"); }, 200));
   restart_leader();  // it would notice the rollback
   sell(world.options().snapshot_lag);
