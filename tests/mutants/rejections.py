@@ -47,10 +47,15 @@ MUTANTS = {
 }
 
 
-def first_rejection(build, mutant):
-    """Returns where the mutant is first rejected, and how; or two empty texts.
+def is_expected(mutant, rejection):
+    action, guard = MUTANTS[mutant]
+    return f", {action} " in rejection and rejection.endswith(guard)
 
-    The program may crash: its steps stay.
+
+def first_rejection(build, mutant):
+    """Returns where the mutant's guard first rejects it, and how; or else another rejection, or two empty texts.
+
+    A mutant may break several guards, and each run shows only the first. The program may crash: its steps stay.
     """
     with tempfile.TemporaryDirectory() as folder:
         directed = pathlib.Path(folder, "directed")
@@ -69,10 +74,13 @@ def first_rejection(build, mutant):
             )
             return file.exists() and steps.check(file).rejection.partition(": ")[2]
 
+        other = "", ""
         for file, command in runs:
-            if rejection := rejection_of(file, command, BW_MUTANT=mutant):
+            rejection = rejection_of(file, command, BW_MUTANT=mutant)
+            if is_expected(mutant, rejection or ""):
                 return file.stem, "REJECTED EVEN WITHOUT THE MUTANT" if rejection_of(file, command) else rejection
-    return "", ""
+            other = (file.stem, rejection) if rejection else other
+    return other
 
 
 def main(build, *chosen):
@@ -83,7 +91,7 @@ def main(build, *chosen):
         for mutant, (where, rejection) in zip(mutants, found, strict=True):
             print(f"{mutant:<28} {where:<9} {rejection or 'NOT REJECTED'}", flush=True)
             action, guard = MUTANTS[mutant]
-            if f", {action} " not in rejection or not rejection.endswith(guard):
+            if not is_expected(mutant, rejection):
                 wrong.append(f"mutants: {mutant} must be rejected in {action}, because it is not true that {guard}")
     return "\n".join(wrong) or 0
 
