@@ -37,11 +37,11 @@ struct RunFailure {
 };
 using RunResult = std::expected<int, RunFailure>;
 
-std::unexpected<RunFailure> fault(std::string line, bool is_transient = false) {
+std::unexpected<RunFailure> run_failure(std::string line, bool is_transient = false) {
   return std::unexpected(RunFailure{std::move(line), is_transient});
 }
-std::unexpected<RunFailure> fault(const StoreError& error) {
-  return fault(error.message, error.is_transient || error.no_space);
+std::unexpected<RunFailure> run_failure(const StoreError& error) {
+  return run_failure(error.message, error.is_transient || error.no_space);
 }
 
 // One replica's settings, read from the cluster directory.
@@ -106,7 +106,7 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
 RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store, Metrics& metrics) {
   spdlog::logger& log = parts.log;
   const ReplicaOptions& options = in.options;
-  if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
+  if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return run_failure(fresh.error());
   const std::unique_ptr<StateMachine> machine = options.program.make_service();
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
@@ -118,11 +118,12 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
       Reconfigurator::recover({options.id, store, *machine, host.replica_sender(), keys, host, options.reader,
                                "run: " + lost_store_command(in.data_dir / "store", options.id)},
                               in.cluster.chain());
-  if (!reconfigurator && host.transport_error()) return fault(host.transport_error()->message, true);
-  if (!reconfigurator) return fault(reconfigurator.error());
-  if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
+  if (!reconfigurator && host.transport_error()) return run_failure(host.transport_error()->message, true);
+  if (!reconfigurator) return run_failure(reconfigurator.error());
+  if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted)
+    return run_failure(admitted.error());
   while (const auto error = host.transport().listen()) {
-    if (!error->is_transient) return fault(error->message);
+    if (!error->is_transient) return run_failure(error->message);
     parts.waiter.pause(error->message, parts.health);
   }
   if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
@@ -147,7 +148,7 @@ void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
 // The error for a missing store. A member's store is made together with its key; only a learner may make one later.
 std::unexpected<RunFailure> lost_store(const Inputs& in) {
   const std::filesystem::path store = in.data_dir / "store";
-  return fault(
+  return run_failure(
       fmt::format("{} is missing or empty: a replica that lost its store must not vote again. Mount its disk, or "
                   "replace the replica ('group change --replace'); for that, run: {}",
                   store.string(), lost_store_command(store, in.options.id)));
@@ -162,10 +163,11 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   announce_check(log, in.data_dir / "store");
   Metrics metrics(options.clocks);
   auto opened = open_trusted(in.data_dir / "store", identity);
-  if (!opened) return fault(opened.error());
+  if (!opened) return run_failure(opened.error());
   opened->disk->lmdb().use_path(in.lasting_data_dir() / "store");
   if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
-  if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same) return fault(same.error());
+  if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same)
+    return run_failure(same.error());
   for (const std::string& line : opened->fixed) log.warn("{}", line);
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) {
     metrics.synced(options.delay_sync ? time + options.delay_sync() : time);
@@ -189,26 +191,26 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
 RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
   const StoreIdentity identity = store_identity(in.cluster, in.options.id);
   // The store on disk will be marked as an old copy, so it must not be that of another group.
-  if (const auto own = open_trusted(in.data_dir / "store", identity); !own) return fault(own.error());
+  if (const auto own = open_trusted(in.data_dir / "store", identity); !own) return run_failure(own.error());
 
   MemoryDisk disk;
   auto store = Store::open(disk, identity);
-  if (!store) return fault(store.error().message);
+  if (!store) return run_failure(store.error().message);
   Metrics metrics(in.options.clocks);
   return run_with_store(in, parts, *store, metrics);
 }
 
 RunResult attempt(const Inputs& in, const HostParts& parts) try {
   expect_resources(4);  // threads: three of ZeroMQ, and one that looks up names
-  if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
+  if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return run_failure(lack->message);
   return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
 } catch (const std::system_error& error) {
   if (!is_transient_errno(error.code().value())) throw;
-  return fault(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value())), true);
+  return run_failure(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value())), true);
 } catch (const CommandFailure& failure) {
-  return fault(failure.what(), failure.is_out_of_memory());
+  return run_failure(failure.what(), failure.is_out_of_memory());
 } catch (const std::bad_alloc&) {
-  return fault(fmt::format("out of memory; {}", fix_for_errno(ENOMEM)), true);
+  return run_failure(fmt::format("out of memory; {}", fix_for_errno(ENOMEM)), true);
 }
 
 std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log) {

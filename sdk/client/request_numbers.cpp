@@ -23,12 +23,12 @@ namespace {
 
 // Root may book for a client whose directory belongs to another user, so writes there follow no links (O_NOFOLLOW).
 
-std::unexpected<std::string> fault(const std::filesystem::path& file, const std::string& what) {
+std::unexpected<std::string> counter_error(const std::filesystem::path& file, const std::string& what) {
   return std::unexpected(fmt::format("{}: {}", file.string(), what));
 }
 
 std::unexpected<std::string> write_fault(const std::filesystem::path& file, int error) {
-  return fault(file, fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(error)));
+  return counter_error(file, fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(error)));
 }
 
 // The last number spent; 0 when there is no counter yet.
@@ -38,13 +38,14 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
   char text[32];
   const ssize_t size = in.get() < 0 ? -1 : ::read(in.get(), text, sizeof text);
   if (size < 0) {
-    return fault(file,
-                 fmt::format("{}; the user who books as this client must be able to read it", std::strerror(errno)));
+    return counter_error(
+        file, fmt::format("{}; the user who books as this client must be able to read it", std::strerror(errno)));
   }
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text, text + size, value);
   if (error != std::errc{} || end + 1 != text + size || *end != '\n') {
-    return fault(file, "the request counter is damaged; remove it, and the group will tell which numbers are used");
+    return counter_error(file,
+                         "the request counter is damaged; remove it, and the group will tell which numbers are used");
   }
   return value;
 }
@@ -121,8 +122,8 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
   if (lock_ < 0 || !lock_counter()) {
     if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // the lock's holder may be suspended
     if (errno == ENOSPC || errno == EDQUOT) return write_fault(lock_file, errno);
-    return fault(lock_file,
-                 fmt::format("{}; the user who books as this client must be able to write it", std::strerror(errno)));
+    return counter_error(
+        lock_file, fmt::format("{}; the user who books as this client must be able to write it", std::strerror(errno)));
   }
   auto taken = take_locked(spent.value);
   lock_byte(lock_, 0, F_UNLCK);
@@ -149,7 +150,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
   if (!is_usable) {
     const std::uint64_t first = std::max({*counter, last_, spent}) + 1;
     if (first == 0 || first > kMaxPosition + 1 - block_) {
-      return fault(file, "this client's request numbers are used up; make a new client");
+      return counter_error(file, "this client's request numbers are used up; make a new client");
     }
     const std::optional<std::uint64_t> oldest = oldest_in_use(first);
     const std::uint64_t capacity =
@@ -162,7 +163,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
   }
   if (!lock_byte(lock_, next_, F_WRLCK)) {
     if (errno == EAGAIN || errno == EACCES) return std::nullopt;  // the counter was set back below a number in use
-    return fault(directory_ / "counter.lock", fmt::format("cannot be locked: {}", std::strerror(errno)));
+    return counter_error(directory_ / "counter.lock", fmt::format("cannot be locked: {}", std::strerror(errno)));
   }
   const std::int64_t now = seconds_now();
   if (::pwrite(lock_, &now, sizeof now, time_offset(next_)) != sizeof now)
