@@ -10,6 +10,8 @@
 
 namespace breakwater::sim {
 
+constexpr SessionId kGatewaySession{UINT16_MAX};
+
 Clients::Clients(Context& context, Group& group, Network& network, Hosts& hosts)
     : context_(context), group_(group), network_(network), hosts_(hosts) {}
 
@@ -59,9 +61,10 @@ void Clients::use_entry(ClientId id, const ClientEntry& entry) {
 // --- processes
 
 ClientProcess& Clients::start_process(ClientId id, SessionId session) {
-  // Every other desk has an old cluster.toml, and must find the later configurations by itself.
+  // Every other desk has an old cluster.toml, and must find the later configurations by itself. A gateway has the
+  // present one, because the bound on its calls has no time for that search.
   const Chain& history = group_.history();
-  const bool is_outdated = id.value % 2 == 1 && role_of(id) != ClientRole::operator_role;
+  const bool is_outdated = id.value % 2 == 1 && role_of(id) != ClientRole::operator_role && session != kGatewaySession;
   auto made = std::make_unique<ClientProcess>(context_, group_, network_, hosts_, credentials_of(id), session,
                                               is_outdated ? history.up_to(history.entries().front()) : history);
   ClientProcess& process = *made;
@@ -168,7 +171,7 @@ std::size_t Clients::submit_anew(std::uint32_t client, const std::vector<Bytes>&
 void Clients::call_through_gateway(std::uint32_t client, const std::vector<Bytes>& commands, int count,
                                    std::uint64_t timeout_ms) {
   if (client_of(ClientId(client)).is_revoked) return;
-  ClientProcess& process = start_process(ClientId(client), SessionId(UINT16_MAX));
+  ClientProcess& process = start_process(ClientId(client), kGatewaySession);
   for (int i = 0; i < count; ++i) {
     const std::string key = fmt::format("gateway-{}-{}", context_.now_ms(), i);
     open_calls_[key] = "has no answer";
