@@ -85,7 +85,9 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
     return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
   });
-  if (byzantine_is_behind) {
+  // With short archives, a newcomer may have begun from the last checkpoint, and have stored no decision since.
+  const bool has_begun_at_end = world_.options().archive_retention && report.from > report.to;
+  if (byzantine_is_behind || has_begun_at_end) {
     std::erase_if(report.uncertainties, [](const std::string& uncertainty) {
       return uncertainty.contains("audit again when every replica has executed slot");
     });
