@@ -11,6 +11,7 @@ function sendAndEnd(event) {
     kind,
     author: from,
     request: event.digest,
+    answer: event.answer,
     detail: event.answer?.split(":")[0] ?? "",
     view: 0,
     slot: event.slot ?? null,

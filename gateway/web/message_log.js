@@ -1,4 +1,6 @@
 // Keeps the events about messages, by topic. A topic is what one diagram shows: a slot, or the change to a view.
+import { factsOf } from "dashboard/account.js";
+import { isClient } from "dashboard/account_events.js";
 
 const MAX_LIVE_TOPICS = 150,
   MAX_LIVE_EVENTS = 500,
@@ -60,14 +62,25 @@ const REFUSALS = {
 // Puts the `why` of a "refused" event into words.
 export const refusalInWords = (why) => (Object.hasOwn(REFUSALS, why) ? REFUSALS[why] : why.replaceAll("_", " "));
 
-export const isProposal = (event) => event.kind === "pre-prepare" || event.kind === "append-entries";
+export { isProposal } from "dashboard/account_events.js";
 export const keyOf = (slot, view) => (slot > 0 ? `slot-${slot}` : `view-${view}`);
 
 // Each replica's events are kept apart, so a Byzantine replica that floods pushes out only its own.
 export class MessageLog {
   constructor(isLive) {
-    Object.assign(this, { isLive, topics: new Map(), keysOf: new Map(), outages: [], notes: [], version: 0 });
-    Object.assign(this, { clientEvents: [], answers: [] }); // only a scenario has these
+    this.isLive = isLive;
+    this.version = 0;
+    this.topics = new Map();
+    this.keysOf = new Map();
+    this.outages = [];
+    this.notes = [];
+
+    // Only a scenario has these.
+    this.clientEvents = [];
+    this.answers = [];
+    this.ofClientsBySlot = new Map();
+    /** @type {import("dashboard/account_events.js").Command[]} */
+    this.commands = [];
   }
 
   add(event) {
@@ -77,6 +90,7 @@ export class MessageLog {
     if (isDown && !["down", "lost"].includes(event.type) && event.t > outage.from) outage.until = event.t;
     if (event.type === "note") this.notes.push(event);
     if (["request", "reply"].includes(event.type) && !this.isLive) this.clientEvents.push(event);
+    if (event.type === "reply" && !this.isLive) this.addToSlot(event);
     for (const list of [this.outages, this.notes]) if (this.isLive && list.length > MAX_NOTES) list.shift();
     if (!ABOUT_TOPIC.includes(event.type)) return;
 
@@ -91,10 +105,32 @@ export class MessageLog {
     topic.facts = null;
     ++this.version;
   }
-  // Takes a command of a scenario that began at the time `began`. Its answer comes after all else of that millisecond.
-  addCommand({ client, booking, answer, slot, to_ms: ms }, began) {
-    const [t, n] = [began + ms, Number.MAX_SAFE_INTEGER];
-    if (ms !== null) this.answers.push({ type: "answered", replica: client, booking, answer, slot, t, n });
+  addToSlot(event) {
+    if (!this.ofClientsBySlot.has(event.slot)) this.ofClientsBySlot.set(event.slot, []);
+    this.ofClientsBySlot.get(event.slot).push(event);
+    const topic = this.topics.get(keyOf(event.slot));
+    if (topic) topic.facts = null;
+  }
+  // Takes what a run of a scenario knows beside its events. Call it after the last event.
+  addRun({ began, commands, group, timeline }) {
+    this.commands = commands;
+    for (const { client, booking, answer, slot, to_ms: ms } of commands.filter((one) => one.to_ms !== null)) {
+      const [t, n] = [began + ms, Number.MAX_SAFE_INTEGER]; // after all else of that millisecond
+      this.answers.push({ type: "answered", replica: client, booking, answer, slot, t, n });
+      this.addToSlot(this.answers.at(-1));
+    }
+
+    // The events show a crash only at the next tick, but a step has the exact time.
+    const faults = timeline.steps.filter(({ down }) => down);
+    const exact = group.members.flatMap((replica) => {
+      const turns = faults
+        .filter(({ down }, at) => down.includes(replica) !== (faults[at - 1]?.down.includes(replica) ?? false))
+        .map(({ at_ms: ms }) => began + ms);
+      return turns.flatMap((from, at) => (at % 2 === 0 ? [{ replica, from, until: turns[at + 1] ?? Infinity }] : []));
+    });
+    const isKnown = ({ replica, from }) =>
+      exact.some((outage) => outage.replica === replica && outage.from <= from && from <= outage.until);
+    this.outages = [...exact, ...this.outages.filter((outage) => !isKnown(outage))].sort((a, b) => a.from - b.from);
   }
   // A live page forgets the oldest ordinary slot, and keeps the first lies and view changes.
   open(topic, replica) {
@@ -118,41 +154,32 @@ export class MessageLog {
     topic.byReplica.set(replica, []);
   }
 
+  /** @returns {import("dashboard/account_events.js").Event[]} */
   eventsOf(key) {
     return [...(this.topics.get(key)?.byReplica.values() ?? [])].flat();
   }
   isDown(replica, t) {
     return this.outages.some((outage) => outage.replica === replica && outage.from <= t && t < outage.until);
   }
+  // When the replica last came back before `t`.
+  restartOf(replica, t) {
+    return this.outages.findLast((outage) => outage.replica === replica && outage.until <= t)?.until ?? -Infinity;
+  }
 
-  // What a chooser needs to know about a topic.
+  commandsOf(client, topic) {
+    return this.commands.filter((one) => one.client === client && (topic.parts || one.slot === topic.slot));
+  }
+  // A client that asks for exactly one booking in the topic is named after that booking.
+  nameOf(id, topic) {
+    if (!isClient(id)) return `replica ${id}`;
+    const commands = this.commandsOf(id, topic);
+    return (commands.length === 1 && commands[0].booking) || id;
+  }
+
+  /** @returns {import("dashboard/account.js").Facts} */
   factsOf(key) {
     const topic = this.topics.get(key);
-    if (topic.facts) return topic.facts;
-    const events = this.eventsOf(key),
-      messages = events.filter((event) => "peer" in event),
-      proposals = messages.filter(isProposal);
-    const count = (items, field) => new Set(items.map(field)).size;
-    const commits = events.filter((event) => event.type === "quorum" && event.kind === "committed");
-    const firstCommits = commits.filter((event) => commits.find((other) => other.replica === event.replica) === event);
-    const lastView = Math.max(0, ...firstCommits.map((event) => event.view));
-    topic.facts = {
-      begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
-      liedAt: events
-        .filter((event) => event.lie || event.type === "convicted")
-        .reduce((first, event) => Math.min(first, event.t), Infinity),
-      reporters: count(messages, (event) => event.replica),
-      hasConflict: count(commits, (event) => event.digest) > 1,
-      hasLie:
-        events.some((event) => event.lie || event.type === "convicted") ||
-        count(proposals, (event) => `${event.view} ${event.digest}`) > count(proposals, (event) => event.view),
-      hasRule: messages.some((event) => /\b(rule|move) \d/.test(event.fault ?? event.why ?? "")),
-      isPlanned: events.some((event) => event.why === "planned hand-over"),
-      hasLoss: messages.some((event) => event.type === "lost"),
-      spansViews: count(proposals, (event) => event.digest) > 1 || proposals.some((event) => event.view < lastView),
-      lastView,
-      isComplete: events.some((event) => event.type === "quorum"),
-    };
+    topic.facts ??= factsOf(this.eventsOf(key), this.ofClientsBySlot.get(topic.slot) ?? []);
     return topic.facts;
   }
 }

@@ -1,6 +1,6 @@
 // Finds where two simulated runs of the same attack first differ, so that their diagrams can mark that row.
-import { carriedDigest, diagramOf, isClient } from "dashboard/diagram_rows.js";
-import { isProposal } from "dashboard/message_log.js";
+import { carriedDigest, isClient, isProposal } from "dashboard/account_events.js";
+import { diagramOf } from "dashboard/diagram_rows.js";
 
 // What a row shows, as texts that two runs can share although their digests, engines or sizes differ.
 function factsOf(row, { batches, slots }, isInBoth) {
@@ -33,10 +33,11 @@ export function markFirstDifference(contexts) {
   const others = new Map(topicsOf(contexts[1]).map((topic) => [topic.key, topic]));
 
   for (const topic of topicsOf(contexts[0])) {
-    const facts = [topic, others.get(topic.key)].map((its, at) => {
-      const diagram = its && diagramOf(contexts[at].log, its, contexts[at].group);
-      return diagram?.rows.map((row) => factsOf(row, diagram, isInBoth)) ?? [];
-    });
+    const [left, right] = contexts,
+      first = diagramOf(left.log, topic, left.group),
+      other = others.get(topic.key);
+    const diagrams = [first, other && diagramOf(right.log, { ...other, lettersOf: first.batches }, right.group)];
+    const facts = diagrams.map((diagram) => diagram?.rows.map((row) => factsOf(row, diagram, isInBoth)) ?? []);
     const firsts = facts.map((own, at) => {
       const known = new Set(facts[1 - at].flat());
       return own.findIndex((ofRow) => ofRow.some((fact) => !known.has(fact)));

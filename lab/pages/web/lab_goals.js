@@ -1,21 +1,50 @@
 // The goals that a lesson can set (kGoals in lab/scenario/file.cpp), and the goals that this browser has reached.
+import { isProposal } from "dashboard/account_events.js";
+import { carriesOver, forksOf, newViewsOf } from "dashboard/account_run.js";
 import { listed, replicas } from "dashboard/dom.js";
 import { quoted } from "dashboard/lab_account.js";
 import { withoutMoves } from "dashboard/lab_moves.js";
+import { keyOf } from "dashboard/message_log.js";
 
-const STORAGE_KEY = "breakwater-lab-goals",
-  LAST_VOTE_MS = 4; // an answer follows its commits by two message delays
+const STORAGE_KEY = "breakwater-lab-goals";
 
 export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
 export const told = ({ booking, answer, to_ms: ms }) =>
   `${booking} ${ms === null ? "gets no answer" : `hears ${quoted(answer)}`}`;
 const unanswered = (run) => buyersOf(run).filter(({ to_ms: ms }) => ms === null);
 const namesOf = (buyers) => listed(buyers.map(({ booking }) => booking));
-const has = (facts, kind) => facts.some((fact) => fact.kind === kind);
 const lacksAnswer = (run) => unanswered(run).length > 0 && `No answer reaches ${namesOf(unanswered(run))}.`;
 
-function lacksFork({ facts }) {
-  return !has(facts, "fork") && "No two correct replicas decide different batches for one slot.";
+function lacksCrash({ run, replay: { log } }) {
+  const decisions = buyersOf(run).flatMap(({ slot }) => log.factsOf(keyOf(slot)).decisions.slice(0, 1));
+  // A step comes after all else of its millisecond.
+  if (run.group.members.some((id) => decisions.every(({ t }) => log.isDown(id, t - 1)))) return false;
+  return "No replica is down when the buyers' slot is decided.";
+}
+function lacksNewPrimary({ run, replay }) {
+  const [newView] = newViewsOf(replay.log).sort((a, b) => a.t - b.t),
+    early = buyersOf(run).filter(({ to_ms: ms }) => !(newView?.t < run.began + ms));
+  if (early.length === 0) return false;
+
+  const { first } = run.group,
+    proposal = replay.messages.copies.find(({ from, message }) => from === first && isProposal(message));
+  const isTooLate = proposal && early.some(({ to_ms: ms }) => replay.isDown(first, run.began + ms));
+  return (
+    (isTooLate ? `The crash of replica ${first} comes too late: it has sent its proposal by then. ` : "") +
+    `The group answers ${namesOf(early)} in view 0, without a new primary.`
+  );
+}
+// Each new view proposes the decided slots again, too. That counts only while a buyer waits.
+function lacksCarriedBatch({ run, replay: { log, slots } }) {
+  const end = run.began + Math.max(...buyersOf(run).map(({ to_ms: ms }) => ms ?? Infinity)),
+    newViews = newViewsOf(log).filter(({ t }) => t < end);
+  if (newViews.some((newView) => slots.some((slot) => carriesOver(newView, slot)))) return false;
+  return newViews.length > 0
+    ? "No new-view has a prepared batch of the buyers."
+    : "No new view begins while a buyer waits.";
+}
+function lacksFork({ run }) {
+  return forksOf(run).length === 0 && "No two correct replicas decide different batches for one slot.";
 }
 function lacksTwoYeses({ run }) {
   if (run.verdict.told_twice.length > 0) return false;
@@ -23,39 +52,27 @@ function lacksTwoYeses({ run }) {
   return others.length > 0 ? `${listed(others.map(told))}.` : "The buyers do not get the same suite.";
 }
 
-// `lacks` takes a run with its `replay` and `facts`. It returns what is missing, or false if the run meets the goal.
+// `lacks` takes a run with its `replay`. It returns what is missing, or false if the run meets the goal.
 const GOALS = {
   "outlive-crash": {
     text: "Crash a replica, and still let both buyers get an answer.",
-    lacks: ({ run, replay }) =>
-      lacksAnswer(run) ||
-      (!run.group.members.some((id) =>
-        buyersOf(run).every(({ to_ms: ms }) => replay.isDown(id, run.began + ms - LAST_VOTE_MS)),
-      ) &&
-        "No replica is down when the buyers' slot is decided."),
+    lacks: (played) => lacksAnswer(played.run) || lacksCrash(played),
   },
   "no-answer": {
     text: "Stop the group, so that a buyer never gets an answer.",
     lacks: ({ run }) => {
       if (unanswered(run).length > 0) return false;
       if (!run.verdict.live) return "The group stops too late: both buyers have their answers by then.";
-      const advice = run.timeline.stalled ? " The loss of messages ends, but a crash lasts." : "";
+      const advice =
+        run.timeline.stalled && run.timeline.rules.length > 0 ? " The loss of messages ends, but a crash lasts." : "";
       return `Both buyers get an answer in the end.${advice}`;
     },
   },
   "new-primary": {
     text: "Make the group replace its primary, and then answer both buyers.",
-    lacks: ({ run, facts }) =>
-      lacksAnswer(run) ||
-      (!facts.some(({ kind, view }) => kind === "decision" && view > 0) &&
-        "The buyers get their answers in view 0, from the first primary."),
+    lacks: (played) => lacksAnswer(played.run) || lacksNewPrimary(played),
   },
-  "carried-over": {
-    text: "Make a new primary propose a batch of the old one again.",
-    lacks: ({ facts }) =>
-      !has(facts, "carried") &&
-      (has(facts, "new-view") ? "No view-change reports a prepared batch to the new primary." : "No new view begins."),
-  },
+  "carried-over": { text: "Make a new primary propose a batch of the old one again.", lacks: lacksCarriedBatch },
   fork: { text: "Fork the log: make two correct replicas decide different batches for one slot.", lacks: lacksFork },
   "told-twice": { text: "Make both Ada and Ben hear that they have the suite.", lacks: lacksTwoYeses },
   "fork-without-liar": {

@@ -1,7 +1,7 @@
 // Draws one run of the lab at one moment: the replicas and buyers, their messages, and the account of the run.
-import { isClient, isFalse, isNull } from "dashboard/diagram_rows.js";
+import { subjectsOf } from "dashboard/account.js";
+import { isClient, isFalse, isNull, sortedIds } from "dashboard/account_events.js";
 import { button, capital, html, listed, replicas, sentence, shortened, show, svg } from "dashboard/dom.js";
-import { sortedIds } from "dashboard/lab_replay.js";
 import { refusalInWords } from "dashboard/message_log.js";
 import { headlineOf } from "dashboard/runs.js";
 import { batchStyle, classOfNetwork, messageDot, PHASES, positionsOf } from "dashboard/traffic.js";
@@ -25,17 +25,15 @@ function placesOf({ group, clients }) {
 
 // How far a replica is with a slot, or nothing if it has no proposal for it.
 function progressOf(replay, replica, slot, horizon) {
-  const decision = replay.markOf(replica, "committed", slot, horizon),
-    proposal = replay.proposalsAt(replica, horizon).findLast((one) => one.slot === slot);
-  if (!decision && !proposal) return null;
-  const tally = !decision && replay.engine.broadcastsVotes && replay.tallyOf(replica, proposal, horizon);
-  const words = decision ? "decided" : tally ? `${tally.voters.length}/${tally.needed} ${tally.kind}s` : "stored";
-  const batch = replay.batches.get((decision ?? proposal).digest);
+  const progress = replay.progressOf(replica, slot, horizon);
+  if (!progress) return null;
+  const { digest, isDecided, tally } = progress,
+    words = isDecided ? "decided" : tally ? `${tally.voters.length}/${tally.needed} ${tally.kind}s` : "stored";
   return html(
     "p",
-    { class: decision ? "decided" : "" },
+    { class: isDecided ? "decided" : "" },
     replay.slots.length > 1 && `#${slot} `,
-    badge(batch),
+    badge(replay.batches.get(digest)),
     ` ${words}`,
   );
 }
@@ -69,8 +67,7 @@ function replicaContent(replay, id, t, quorums) {
 }
 
 function buyerBox(replay, id, t, [x, y]) {
-  const heard = replay.marks.findLast((mark) => mark.replica === id && mark.t <= replay.horizonOf(t));
-  const answer = heard?.answer.split(":")[0];
+  const answer = replay.answerOf(id, replay.horizonOf(t))?.answer.split(":")[0];
   return html(
     "div",
     { class: `replica buyer ${answer === "accepted" ? "accepted" : ""}`, style: `--x: ${x}; --y: ${y}` },
@@ -115,18 +112,21 @@ function captionOf(replay, frame) {
     return [html("b", {}, `${capital(kind)}: `), `${capital(who)} ${verb}${senders.length > 1 ? "" : "s"} ${rest}. `];
   });
   const words = [...frame.steps.map(({ text }) => `${sentence(text)} `), ...phases];
-  return words.length > 0 ? words : "Nobody has sent anything yet.";
+  if (words.length > 0) return words;
+  return frame.label === "decision"
+    ? "A replica decides. What tells it so, such as a heartbeat, is not drawn."
+    : "The messages begin after this moment.";
 }
 
-const labelOf = ({ copies, steps }) =>
-  [...new Set([...steps.map(() => "fault"), ...copies.map(({ message }) => message.kind)])].join(" + ") || "start";
+const labelOf = ({ copies, steps, label }) =>
+  [...new Set([...steps.map((step) => step.label), ...copies.map(({ message }) => message.kind)])].join(" + ") || label;
 
-function legendOf({ batches }) {
-  const contentOf = ({ digest, asked, executed }) => {
-    const buyers = (asked ?? executed)?.what.map((what) => what.replace(/^Booking /, "").split(" ")[0]);
-    return isNull(digest) ? "empty" : buyers?.length > 0 ? buyers.join(", then ") : "nobody reports what it holds";
+function legendOf({ drawnBatches }) {
+  const contentOf = (batch) => {
+    const subjects = subjectsOf(batch);
+    return isNull(batch.digest) ? "empty" : subjects.join(", then ") || "nobody reports what it holds";
   };
-  const contents = [...batches.values()].slice(0, 4).map((batch) => [batch, shortened(contentOf(batch), 40)]);
+  const contents = drawnBatches.slice(0, 4).map((batch) => [batch, shortened(contentOf(batch), 40)]);
   const isRepeated = (content, at) => contents.findIndex(([, other]) => other === content) < at;
   return contents.map(([batch, content], at) =>
     html("span", {}, badge(batch), ` ${content}${isRepeated(content, at) ? " (proposed anew)" : ""}`),

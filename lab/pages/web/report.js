@@ -104,7 +104,7 @@ const contexts = contextsOf(runs, byId("events").textContent);
 // Two runs on real processes differ from their first slot on, by their timing alone.
 if (control && report.is_simulated) markFirstDifference(contexts);
 const drawPanel = makeDiagramPanel(byId("messages")),
-  drawControl = control && makeComparison(report, contexts[1]);
+  drawControl = control && makeComparison(...contexts);
 function draw() {
   drawPanel(contexts[0]);
   drawControl?.();

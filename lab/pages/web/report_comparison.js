@@ -1,13 +1,14 @@
 // Shows a run beside its control: the same attack on the protocol with all its rules. Its styles are in report.css.
+import { messagesOf } from "dashboard/account_messages.js";
+import { choicesOf } from "dashboard/account_topics.js";
 import { drawDiagram } from "dashboard/diagram.js";
-import { choicesOf } from "dashboard/diagram_panel.js";
 import { byId, capital, html, show } from "dashboard/dom.js";
 import { headlineOf, protocolOf, showTimeline } from "dashboard/runs.js";
 
-// Gives the page's timeline and diagram a second column, for the control, whose `context` is from runs.js. Returns a
+// Gives the page's timeline and diagram a second column, for the control. The contexts are from runs.js. Returns a
 // function that draws the new diagram.
-export function makeComparison(run, context) {
-  const control = context.run;
+export function makeComparison(own, context) {
+  const [{ run }, { run: control }] = [own, context];
   const timeline = html("div"),
     diagram = html("div", {
       id: "control-diagram",
@@ -40,7 +41,10 @@ export function makeComparison(run, context) {
   pairUp(byId("diagram"), diagram);
 
   const followChooser = () => {
-    const topic = choicesOf(context).find((choice) => choice.topic.key === byId("topic").value)?.topic;
+    const [left, right] = [own, context].map(
+      (one) => choicesOf(one).find((choice) => choice.topic.key === byId("topic").value)?.topic,
+    );
+    const topic = right && { ...right, lettersOf: messagesOf(own.log, left, own.group).batches };
     show(
       diagram,
       topic ? drawDiagram(topic, context, diagram.clientWidth) : html("p", {}, "This run has no such messages."),

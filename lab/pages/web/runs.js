@@ -1,10 +1,8 @@
 // Reads the runs of a scenario, as report_data() in lab/pages/report.cpp writes them, and puts their verdicts in words.
+import { wholeRunOf } from "dashboard/account_topics.js";
 import { counted, html, replicas, show } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { MessageLog } from "dashboard/message_log.js";
-
-const MAX_SLOTS_OF_WHOLE_RUN = 8,
-  LAST_MESSAGES_MS = 20;
 
 export const timeInWords = (ms) => (ms < 1000 ? `${ms}\u00a0ms` : `${Number((ms / 1000).toFixed(1))}\u00a0s`);
 
@@ -25,34 +23,6 @@ export function showTimeline(parent, { chart, timeline: { waits, latency_ms: lat
   );
 }
 
-// A short run without load has one more topic: all that happens from the first buyer's command to the last answer.
-function wholeRunOf(run, log) {
-  const first = run.commands.find(({ client }) => client !== "operator");
-  if (run.has_load || !first) return null;
-
-  const from = run.began + first.from_ms,
-    last = run.began + Math.max(...run.timeline.waits.map(([, to]) => to));
-  const parts = [...log.topics.values()].filter(({ key }) => {
-    const { begun } = log.factsOf(key);
-    return from <= begun && begun <= last;
-  });
-  const slots = parts
-    .map(({ slot }) => slot)
-    .filter((slot) => slot > 0)
-    .sort((a, b) => a - b);
-  if (slots.length > MAX_SLOTS_OF_WHOLE_RUN) return null;
-  return {
-    key: "run",
-    slot: slots[0] ?? 0,
-    slots,
-    parts,
-    from,
-    notesFrom: run.began + 1,
-    last,
-    until: last + LAST_MESSAGES_MS,
-  };
-}
-
 // Returns the context of each run's diagrams, with the `run` itself. An empty line separates the events of two runs.
 export function contextsOf(runs, eventLines) {
   return eventLines.split("\n\n").map((lines, at) => {
@@ -60,7 +30,7 @@ export function contextsOf(runs, eventLines) {
       log = new MessageLog(false),
       { safe, conflicts, convicted } = run.verdict;
     for (const line of lines.split("\n")) if (line) log.add(JSON.parse(line));
-    for (const command of run.commands) log.addCommand(command, run.began);
+    log.addRun(run);
     return {
       run,
       log,

@@ -1,0 +1,240 @@
+// The account of one topic in a run of a scenario. Such a run has all events, the buyers' answers and an audit, so it
+// can tell what each replica holds at any time, and why it gets no further.
+/** @import { Conflict, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
+/** @import { Copy, Mark } from "dashboard/account_messages.js" */
+/** @import { MessageLog } from "dashboard/message_log.js" */
+import {
+  carriedDigest,
+  firstsOf,
+  isClient,
+  isDecision,
+  isFalse,
+  isNull,
+  isProposal,
+  isSame,
+  signersOf,
+  sortedIds,
+} from "dashboard/account_events.js";
+import { hasArrived, heldBy, messagesOf, sidesOf } from "dashboard/account_messages.js";
+import { engineOf } from "dashboard/engines.js";
+
+/**
+ * The audit's conflicts in which correct replicas are on different sides. The liars' stores are left out.
+ * @type {(run: Run) => Conflict[]}
+ */
+export const forksOf = ({ verdict, byzantine }) =>
+  verdict.conflicts.flatMap((conflict) => {
+    const sides = Object.entries(conflict.stores)
+      .map(([digest, ids]) => /** @type {const} */ ([digest, ids.filter((id) => !byzantine.includes(id))]))
+      .filter(([, ids]) => ids.length > 0);
+    return sides.length > 1 ? [{ ...conflict, stores: Object.fromEntries(sides) }] : [];
+  });
+
+/**
+ * The first of each new-view that a primary has sent in the run.
+ * @type {(log: MessageLog) => Event[]}
+ */
+export const newViewsOf = (log) =>
+  firstsOf(
+    [...log.topics.values()]
+      .flatMap(({ key, slot }) => (slot === 0 ? log.eventsOf(key) : []))
+      .filter(({ type, kind, replica, author }) => type === "sent" && kind === "new-view" && replica === author),
+    ({ view, digests }) => [view, digests],
+  );
+
+/**
+ * Whether a new-view proposes the prepared batch of an earlier view for the slot.
+ * @type {(newView: Event, slot: number) => boolean}
+ */
+export function carriesOver(newView, slot) {
+  const digest = carriedDigest(newView, slot);
+  return digest ? !isNull(digest) && !isFalse(newView.lie) : false;
+}
+
+export class Account {
+  /**
+   * @param {{run: Run, log: MessageLog}} context
+   * @param {Topic} topic
+   */
+  constructor({ run, log }, topic) {
+    this.run = run;
+    this.log = log;
+    this.topic = topic;
+    this.group = run.group;
+    this.engine = engineOf(run.group);
+    this.slots = topic.slots ?? [topic.slot];
+    this.messages = messagesOf(log, topic, run.group);
+    this.batches = this.messages.batches;
+    this.faults = run.timeline.steps
+      .filter(({ cut }) => cut) // those that have happened, and are no commands
+      .map((step) => ({ ...step, t: run.began + step.at_ms }));
+  }
+
+  /** @param {Party} id */
+  isLiar(id) {
+    return this.run.byzantine.includes(Number(id));
+  }
+  /** @param {Party} id */
+  nameOf(id) {
+    return this.log.nameOf(id, this.topic);
+  }
+
+  // --- the state at a time
+
+  /** @type {(id: Party, t: number) => boolean} */
+  isDown(id, t) {
+    return this.log.isDown(id, t);
+  }
+  /** @type {(a: number, b: number, t: number) => boolean} */
+  isCut(a, b, t) {
+    const cut = this.faults.findLast((fault) => fault.t <= t)?.cut ?? [];
+    return cut.some((link) => link.includes(a) && link.includes(b));
+  }
+  /** @type {(id: number, t: number) => boolean} */
+  isCutOff(id, t) {
+    return this.group.members.every((other) => other === id || this.isCut(id, other, t));
+  }
+  /**
+   * Who has acted as the leader of the highest view so far.
+   * @param {number} t
+   */
+  leaderAt(t) {
+    const seen = this.run.timeline.views.filter(({ at_ms: ms, leader }) => leader !== null && this.run.began + ms <= t);
+    const acts = this.messages.copies
+      .filter(({ message, send }) => send && send.t <= t && (isProposal(message) || message.kind === "new-view"))
+      .map(({ message: { view, author } }) => ({ view, leader: author }));
+    return [...seen, ...acts].sort((a, b) => a.view - b.view).at(-1)?.leader;
+  }
+
+  /**
+   * The proposals that a replica has accepted by `t`, also those of a new-view, in their order.
+   * @type {(replica: Party, t: number) => Proposal[]}
+   */
+  proposalsAt(replica, t) {
+    return heldBy(this.messages.copies, replica, (event) => event.t <= t)
+      .flatMap((message) => {
+        if (message.kind !== "new-view") return isProposal(message) ? [message] : [];
+        return message.slots.map((slot, at) => ({ view: message.view, slot, digest: message.digests[at] }));
+      })
+      .filter(({ slot, digest }) => digest && this.slots.includes(slot));
+  }
+  /**
+   * What a replica of PBFT collects for a proposal: the `kind` of vote, its `voters` by `t`, and how many are `needed`.
+   * A protocol without a prepare phase begins with the commits. A restart forgets the votes of the others.
+   * @param {Party} replica
+   * @param {Proposal} proposal
+   * @param {number} t
+   */
+  tallyOf(replica, proposal, t) {
+    const restart = this.log.restartOf(replica, t);
+    const held = heldBy(
+      this.messages.copies,
+      replica,
+      (one) => one.t <= t && (one.type === "sent" || one.t >= restart),
+    );
+    const isPrepared = this.messages.marks.some(
+      (mark) => mark.replica === replica && mark.kind === "prepared" && isSame(mark, proposal) && mark.t <= t,
+    );
+    const kind = isPrepared || this.run.mutant?.name === "no-prepare" ? "commit" : "prepare",
+      votes = held.filter((message) => message.kind === kind && isSame(message, proposal));
+    const needed = this.group.quorum - (kind === "prepare" ? 1 : 0); // the proposal is the primary's vote
+    return { kind, needed, voters: sortedIds(votes.map(({ author }) => author)) };
+  }
+  /** @type {(replica: Party, slot: number, t: number) => Mark | undefined} */
+  decisionOf(replica, slot, t) {
+    return this.messages.marks.findLast(
+      (mark) => isDecision(mark) && mark.replica === replica && mark.slot === slot && mark.t <= t,
+    );
+  }
+  /**
+   * How far a replica is with a slot at `t`, or nothing if it has no batch for it.
+   * @param {Party} replica
+   * @param {number} slot
+   * @param {number} t
+   */
+  progressOf(replica, slot, t) {
+    const decision = this.decisionOf(replica, slot, t);
+    if (decision) return { digest: decision.digest, isDecided: true };
+    const proposal = this.proposalsAt(replica, t).findLast((one) => one.slot === slot);
+    if (!proposal) return undefined;
+    const tally = this.engine.broadcastsVotes ? this.tallyOf(replica, proposal, t) : undefined;
+    return { digest: proposal.digest, view: proposal.view, isDecided: false, tally };
+  }
+  /** @type {(client: Party, t: number) => Mark | undefined} */
+  answerOf(client, t) {
+    return this.messages.marks.findLast((mark) => mark.replica === client && mark.t <= t);
+  }
+
+  // --- what happened
+
+  /**
+   * The slot that correct replicas decided twice, with its first two sides in the order of their decisions.
+   * A side has no `mark` if only the audit shows it.
+   */
+  fork() {
+    const conflict = forksOf(this.run).find(({ slot }) => this.slots.includes(slot));
+    if (!conflict) return undefined;
+    const { slot } = conflict;
+    const sides = sidesOf(this.messages, this.group, slot, conflict)
+      .filter(({ stores }) => stores.length > 0)
+      .map(({ digest, stores, quorum, marks: all }) => {
+        const marks = all.filter(({ replica }) => !this.isLiar(replica));
+        const mark = marks.at(0);
+        return { digest, stores, marks, mark, quorum: this.engine.broadcastsVotes && mark ? mark.voters : quorum };
+      })
+      .sort((a, b) => (a.mark?.t ?? Number.MAX_VALUE) - (b.mark?.t ?? Number.MAX_VALUE));
+    return { slot, sides: sides.slice(0, 2) };
+  }
+
+  /**
+   * What a new-view does with the slot that matters most, and what its view-changes have reported about that slot.
+   * @param {Event} newView
+   */
+  basisOfView(newView) {
+    const slot = this.fork()?.slot ?? this.slots.find((one) => carriesOver(newView, one)) ?? this.topic.slot,
+      signers = signersOf(newView);
+    const held = heldBy(this.messages.copies, newView.author, ({ t }) => t <= newView.t).filter(
+      ({ kind, view }) => kind === "view-change" && view === newView.view,
+    );
+    // If a liar has sent two versions, the events do not tell which one the new-view has.
+    const reports = signers.flatMap((signer) => {
+      const [digest, ...others] = new Set(
+        held.filter((one) => one.author === signer).map((one) => carriedDigest(one, slot)),
+      );
+      return digest === undefined || others.length > 0 ? [] : [{ signer, digest }];
+    });
+    return { slot, signers, reports, proposed: carriedDigest(newView, slot), isCarried: carriesOver(newView, slot) };
+  }
+
+  /**
+   * The replies to a client that can have reached it when it took this answer. No event tells which of them it counted.
+   * @type {(heard: Mark) => Copy[]}
+   */
+  repliesBefore({ replica, slot, t }) {
+    return this.messages.copies.filter(
+      (copy) =>
+        copy.to === replica &&
+        hasArrived(copy) &&
+        copy.message.slot === slot &&
+        copy.message.t < t &&
+        (copy.end?.t ?? Infinity) <= t,
+    );
+  }
+
+  /**
+   * Each case in which liars gave a client an answer, and the client went on to believe another one, or none.
+   * @returns {{client: Party, answer: string, replies: Copy[]}[]}
+   */
+  outvotedAnswers() {
+    if (!this.engine.signs) return [];
+    const told = this.messages.copies.filter((copy) => isClient(copy.to) && this.isLiar(copy.from) && hasArrived(copy));
+    return firstsOf(told, ({ to, message }) => [to, message.request, message.answer]).flatMap(({ to, message }) => {
+      const replies = this.messages.copies.filter((copy) => copy.to === to && copy.message.request === message.request),
+        same = replies.filter((copy) => copy.message.answer === message.answer);
+      const isBelieved = this.log.commandsOf(to, this.topic).some(({ answer }) => answer === message.answer);
+      if (isBelieved || !same.every(({ from }) => this.isLiar(from))) return [];
+      const isContradicted = same.some(({ lie }) => isFalse(lie)) || replies.length > same.length;
+      return isContradicted ? [{ client: to, answer: message.answer, replies: same.filter(hasArrived) }] : [];
+    });
+  }
+}
