@@ -2,6 +2,8 @@
 import { byId, clock, counted, html, number, show } from "dashboard/dom.js";
 
 const graphs = new Map();
+// dygraphs' own short form writes 0.2 as "200m".
+const SHORT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
 function drawChart(id, rows, model) {
   const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name);
@@ -21,7 +23,7 @@ function drawChart(id, rows, model) {
     rightGap: 24,
     axes: {
       x: { axisLabelFormatter: time, drawGrid: false, pixelsPerLabel: 110, axisLabelWidth: 80, axisLabelFontSize: 12 },
-      y: { labelsKMB: true, axisLabelWidth: 40, axisLabelFontSize: 12 },
+      y: { axisLabelFormatter: (value) => SHORT.format(value), axisLabelWidth: 40, axisLabelFontSize: 12 },
     },
   };
   if (!graphs.has(id)) return graphs.set(id, new Dygraph(byId(id), rows, options));

@@ -7,11 +7,14 @@ import { refusalInWords, VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
 
 const MAX_ROWS = 400,
   MAX_CLIENTS = 4,
-  MIN_LANE = 70,
+  MIN_LANE = 56, // six of them fit on a phone
+  MIN_LANE_BESIDE_GUTTER = 70,
   MIN_LANE_BESIDE_NOTES = 90,
   MAX_LANE = 190,
   PAD = 12,
   NOTES_WIDTH = 290,
+  MIN_TEXT_WIDTH = 280,
+  MIN_FONT_SIZE = 9,
   PAUSE_MS = 100,
   COLOURS = 4;
 const STYLE = `
@@ -82,6 +85,20 @@ function wrap(words, width, size, isStrong) {
   return lines;
 }
 
+// The largest font, up to `size`, in which the words fit into `width`.
+const sizeFor = (words, width, size, isStrong) =>
+  Math.min(size, Math.floor((size * width) / widthOf(words, size, isStrong)));
+
+// Fits a label into `width`, first by a smaller font, and then by more lines. Returns each line with its font's size.
+function fitted(words, width, size, isStrong) {
+  const lines = [];
+  for (const word of words.match(/\S+\s*/g) ?? []) {
+    const fits = lines.length > 0 && sizeFor((lines.at(-1) + word).trim(), width, size, isStrong) >= MIN_FONT_SIZE;
+    lines.push(fits ? lines.pop() + word : word);
+  }
+  return lines.map((line) => ({ line, size: sizeFor(line.trim(), width, size, isStrong), isStrong }));
+}
+
 const arrowhead = (x, y, way, looks) =>
   svg("polygon", { points: `${x},${y} ${x - 10 * way},${y - 4.5} ${x - 10 * way},${y + 4.5}`, class: looks });
 // The end of an arrow, for each status. `way` is 1 if it points to the right.
@@ -99,8 +116,13 @@ class Drawing {
     const clients = diagram.clients.slice(0, MAX_CLIENTS),
       half = Math.ceil(clients.length / 2);
     const ids = [...clients.slice(0, half), ...context.group.members, ...clients.slice(half)],
-      isWide = width >= 2 * PAD + 60 + NOTES_WIDTH + MIN_LANE_BESIDE_NOTES * ids.length,
-      left = isWide ? PAD + 60 : 50;
+      rows = diagram.rows.slice(0, MAX_ROWS);
+    Object.assign(this, { ...diagram, ...context, topic, rows });
+    const widest = Math.max(widthOf("majority", 10), ...rows.map((row) => widthOf(this.timeOf(row), 11))),
+      gutter = 8 + Math.ceil(widest); // for the times, and the names of the quorums
+    const isWide = width >= 2 * PAD + gutter + NOTES_WIDTH + MIN_LANE_BESIDE_NOTES * ids.length,
+      hasGutter = width >= gutter + MIN_LANE_BESIDE_GUTTER * ids.length + 2,
+      left = isWide ? PAD + gutter : hasGutter ? gutter : 4;
     const lane = Math.min(
       MAX_LANE,
       Math.max(MIN_LANE, Math.floor((width - left - (isWide ? NOTES_WIDTH + PAD : 2)) / ids.length)),
@@ -108,19 +130,17 @@ class Drawing {
     const right = left + lane * ids.length,
       engine = engineOf(context.group);
     Object.assign(this, {
-      ...diagram,
-      ...context,
-      topic,
-      rows: diagram.rows.slice(0, MAX_ROWS),
       decisionWord: context.run?.mutant?.name === "no-commit" ? "decided" : "committed",
       undrawnRows: diagram.rows.length - MAX_ROWS,
       ids,
       isWide,
+      hasGutter,
       left,
       lane,
       right,
       engine,
       width: Math.max(width, right + 2),
+      margin: Math.max(width, MIN_TEXT_WIDTH) - PAD, // where sentences end, so that only the lanes need scrolling
       y: PAD,
       parts: [],
     });
@@ -165,9 +185,9 @@ class Drawing {
   }
   // Returns the lines, and moves `y` below them.
   lines(words, looks = "", x = PAD, size = 12) {
-    return wrap(words, this.width - PAD - x, size, looks.includes("strong")).map((line) => {
+    return wrap(words, this.margin - x, size, looks.includes("strong")).map((line) => {
       this.y += size + 4;
-      return text(x, this.y - 4, line, looks, size);
+      return text(x, this.y - 4, line, `sentence ${looks}`, size);
     });
   }
 
@@ -230,7 +250,8 @@ class Drawing {
     for (const id of this.ids) {
       const isByzantine = this.byzantine.includes(id) || this.falseSenders.includes(id),
         x = this.x(id);
-      const name = this.nameOf(id);
+      const name = this.nameOf(id),
+        title = isClient(id) ? shortened(name, Math.floor(this.lane / 7) - 2) : capital(name);
       const role = [
         isByzantine && "Byzantine",
         this.log.isDown(id, this.rows.find(({ type }) => type === "arrow")?.t)
@@ -243,14 +264,9 @@ class Drawing {
           "g",
           { class: isByzantine ? "wrong" : isClient(id) ? "yes client" : "plain" },
           box(x - this.lane / 2 + 2, this.y, this.lane - 4, this.lane < 140 ? 48 : 36, "tint"),
-          text(
-            x,
-            this.y + 15,
-            isClient(id) ? shortened(name, Math.floor(this.lane / 7) - 2) : capital(name),
-            "strong middle bare",
-          ),
+          text(x, this.y + 15, title, "strong middle bare", sizeFor(title, this.lane - 4, 12, true)),
           (this.lane < 140 ? role : [role.join(" ")]).map((word, at) =>
-            text(x, this.y + 29 + 13 * at, word, "middle bare", 11),
+            text(x, this.y + 29 + 13 * at, word, "middle bare", sizeFor(word, this.lane - 2, 11)),
           ),
         ),
       );
@@ -271,14 +287,17 @@ class Drawing {
     this.y += 8;
     for (const { digest, quorum } of sides) {
       const xs = quorum.filter((id) => this.ids.includes(id)).map((id) => this.x(id)),
-        half = Math.min(this.lane / 2 - 6, 50);
+        half = Math.min(this.lane / 2 - 3, 50),
+        name = `for ${this.letter(digest)}`;
+      const caption = this.hasGutter
+        ? [text(this.left - 4, this.y + 10, word, "end", 10), text(this.left - 4, this.y + 22, name, "strong end", 11)]
+        : this.lines(`${word} ${name}`, "strong bare", this.left, 11);
       this.add(
         svg(
           "g",
           { class: `quorum ${this.colour(digest)}` },
           svg("title", {}, `The ${word} for ${this.letter(digest)}: ${listed(quorum)}`),
-          text(this.left - 4, this.y + 10, word, "end", 10),
-          text(this.left - 4, this.y + 22, `for ${this.letter(digest)}`, "strong end", 11),
+          caption,
           xs.length > 1 && svg("path", { d: `M${xs[0]} ${this.y + 12}H${xs.at(-1)}`, class: "proposal" }),
           xs.flatMap((x) => [
             box(x - half, this.y, 2 * half, 24, "solid"),
@@ -435,28 +454,35 @@ class Drawing {
     return [name, this.engine.broadcastsVotes ? "" : `told by ${this.engine.leaderWord}`];
   }
   markRow({ marks }) {
+    let highest = 30;
     for (const mark of marks.filter(({ replica }) => this.ids.includes(replica))) {
       const { type, kind, replica, digest, answer } = mark,
         [name, by = ""] = this.wordsOf(mark);
       const isProof = type === "convicted",
         isFinal = !isProof && kind !== "prepared",
         ink = `middle ${isFinal ? "inverse" : "bare"}`;
-      const size = Math.min(12, Math.floor((12 * (this.lane - 6)) / widthOf(name, 12, true))),
-        small = Math.min(11, Math.floor((11 * (this.lane - 6)) / widthOf(by, 11)));
       const x = this.x(replica),
-        width = Math.min(this.lane - 3, 104);
+        width = Math.min(this.lane - 2, 104);
+      const lines = [
+          ...fitted(`${name} `, width - (this.hasGutter ? 4 : 0), 12, true),
+          ...fitted(by, width - 2, 11, false),
+        ],
+        height = 6 + 12 * Math.max(2, lines.length),
+        top = this.y + (lines.length > 1 ? 17 : 23);
+      highest = Math.max(highest, height);
       this.add(
         svg(
           "g",
           { class: `mark ${isProof ? "wrong" : answer === "accepted" ? "yes" : this.colour(digest)}` },
           svg("title", {}, clean(`${capital(this.nameOf(replica))}: `)),
-          box(x - width / 2, this.y + 4, width, 30, isFinal ? "solid" : "hollow"),
-          text(x, this.y + (by ? 17 : 23), `${name} `, `strong ${ink}`, size),
-          text(x, this.y + 29, by, ink, small),
+          box(x - width / 2, this.y + 4, width, height, isFinal ? "solid" : "hollow"),
+          lines.map(({ line, size, isStrong }, at) =>
+            text(x, top + 12 * at, line, isStrong ? `strong ${ink}` : ink, size),
+          ),
         ),
       );
     }
-    this.y += 37;
+    this.y += highest + 7;
   }
   divider(words, looks) {
     this.y += 8;
@@ -485,7 +511,7 @@ class Drawing {
       if (before !== null && row.t - before >= PAUSE_MS) {
         this.y += 24;
         const pause = `· · · ${elapsed(row.t - before)} later · · ·`;
-        this.add(text((this.left + this.right) / 2, this.y - 6, pause, "soft middle"));
+        this.add(text((this.left + Math.min(this.right, this.margin)) / 2, this.y - 6, pause, "soft middle"));
       }
       const isDifference = this.differences?.get(this.topic.key) === index;
       if (isDifference) this.divider("The two runs first differ here.", "strong wrong difference");
@@ -495,7 +521,11 @@ class Drawing {
         isTimed = row.type === "arrow" || row.type === "marks";
       if (isTimed && time !== this.lastTime) {
         this.lastTime = time;
-        this.add(text(this.left - 4, this.y + 26, time, "soft end", 11));
+        this.add(
+          this.hasGutter
+            ? text(this.left - 4, this.y + 26, time, "soft end", 11)
+            : this.lines(time, "soft", this.left, 11),
+        );
       }
       if (row.type === "note") this.divider(sentence(row.text), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
@@ -559,12 +589,14 @@ class Drawing {
     ].filter(([isUsed]) => isUsed);
     this.y += 12;
     this.add(svg("path", { d: `M${PAD} ${this.y}H${this.width - PAD}`, class: "rule" }));
-    const columns = Math.max(1, Math.floor((this.width - 2 * PAD) / 320));
+    const column = 56 + Math.max(0, ...entries.map(([, , words]) => widthOf(words))),
+      columns = Math.max(1, Math.floor((this.margin - PAD) / column));
+    let top = this.y;
     entries.forEach(([, symbol, words], at) => {
-      if (at % columns === 0) this.y += 21;
-      const x = PAD + (at % columns) * 320,
-        y = this.y;
-      this.add(svg("g", { class: "soft" }, ...[symbol(x, y - 4)].flat(2), text(x + 40, y, words)));
+      if (at % columns === 0) top = this.y + 5;
+      this.y = top;
+      const x = PAD + (at % columns) * column;
+      this.add(svg("g", { class: "soft" }, ...[symbol(x, top + 8)].flat(2), this.lines(words, "", x + 40)));
     });
     this.y += 8;
     const undrawn = [
