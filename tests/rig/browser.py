@@ -4,7 +4,9 @@ import base64
 import contextlib
 import json
 import os
+import pathlib
 import signal
+import socket
 import subprocess
 import tempfile
 import urllib.error
@@ -12,7 +14,8 @@ import urllib.request
 
 from rig import NO_PROXY, free_port, tool, wait_until
 
-TAB, ENTER, ESCAPE, RIGHT = "\ue004", "\ue007", "\ue00c", "\ue014"
+TAB, CONTROL, ENTER, ESCAPE, RIGHT = "\ue004", "\ue009", "\ue007", "\ue00c", "\ue014"
+VISIBILITY_CHECK = pathlib.Path(__file__).with_name("visibility.js").read_text(encoding="utf-8")
 
 
 class Browser:
@@ -20,13 +23,14 @@ class Browser:
 
     def __enter__(self):
         with contextlib.ExitStack() as cleanups:
-            home, port = (
-                cleanups.enter_context(tempfile.TemporaryDirectory(prefix="breakwater-", ignore_cleanup_errors=True)),
-                free_port(),
-            )
+            home = cleanups.enter_context(tempfile.TemporaryDirectory(prefix="breakwater-", ignore_cleanup_errors=True))
+            # A proxy that refuses everybody. Loopback needs no proxy, and nothing else can be reached.
+            proxy = cleanups.enter_context(socket.socket())
+            proxy.bind(("127.0.0.1", 0))
+            self.port, self.proxy_port = free_port(), proxy.getsockname()[1]
             driver = cleanups.enter_context(
                 subprocess.Popen(
-                    [tool("chromedriver"), f"--port={port}"],
+                    self.command(pathlib.Path(home)),
                     stdout=subprocess.DEVNULL,
                     stderr=subprocess.DEVNULL,
                     start_new_session=True,
@@ -34,9 +38,8 @@ class Browser:
                 )
             )
             cleanups.callback(os.killpg, driver.pid, signal.SIGKILL)
-            self.url = f"http://127.0.0.1:{port}"
             self.begin_session()
-            cleanups.callback(self.call, "", method="DELETE")
+            cleanups.callback(self.end_session)
             self.look(1366, 768)
             self.cleanups = cleanups.pop_all()
         return self
@@ -44,7 +47,14 @@ class Browser:
     def __exit__(self, *error):
         self.cleanups.close()
 
+    def command(self, home):
+        return [tool("chromedriver"), f"--port={self.port}"]
+
+    def end_session(self):
+        self.call("", method="DELETE")
+
     def begin_session(self):
+        self.url = f"http://127.0.0.1:{self.port}"
         wait_until(self.is_listening, "the driver listens")
         words = [
             "--headless",
@@ -52,8 +62,8 @@ class Browser:
             "--disable-gpu",
             "--disable-dev-shm-usage",
             "--hide-scrollbars",
-            "--proxy-server=127.0.0.1:9",
-        ]  # loopback needs no proxy, and nothing else can be reached
+            f"--proxy-server=127.0.0.1:{self.proxy_port}",
+        ]
         capabilities = {
             "goog:chromeOptions": {"args": words},
             "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"},
@@ -66,6 +76,10 @@ class Browser:
         self.look(1366, 768)
         self.complaints()
         self.addresses_called()
+
+    def forget(self, url):
+        """Clears what the pages of that address have stored."""
+        self.devtools("Storage.clearDataForOrigin", origin=url.rstrip("/"), storageTypes="all")
 
     def is_listening(self):
         try:
@@ -123,9 +137,13 @@ class Browser:
     def choose(self, select, value):
         self.click(f"{select} option[value='{value}']")
 
-    def press(self, key):
-        keys = [{"type": "keyDown", "value": key}, {"type": "keyUp", "value": key}]
+    def press(self, *chord):
+        keys = [{"type": action, "value": key} for action in ("keyDown", "keyUp") for key in chord]
         self.call("/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": keys}]})
+
+    def invisible(self):
+        """Returns a line for each text and arrow of the page that a person cannot see whole."""
+        return self.run(VISIBILITY_CHECK + "return findInvisible();")
 
     def complaints(self):
         return [entry["message"] for entry in self.call("/se/log", {"type": "browser"})]

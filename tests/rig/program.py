@@ -14,7 +14,7 @@ TIMEOUT_S = 120  # only a test that fails waits so long
 FULL_TIER_ONLY = "only scripts/test --full runs it"
 # The programs of `scripts/setup --full-tools`. The quick tier never uses them, so it is the same on every machine.
 FULL_TIER_TOOLS = {
-    *"bindfs mkfs.btrfs mkfs.ext4 mkfs.xfs doxygen groff fish zsh java node mypy".split(),
+    *"bindfs mkfs.btrfs mkfs.ext4 mkfs.xfs doxygen firefox-esr groff fish zsh java node mypy".split(),
     *"haproxy nginx pgbouncer prometheus promtool wrk".split(),
 }
 

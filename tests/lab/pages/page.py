@@ -17,8 +17,8 @@ LESSONS = {
 class Lab:
     """A context manager."""
 
-    def __init__(self, *words):
-        command = [PROGRAM, "lab", "--json", "--listen", "127.0.0.1:0", *map(str, words)]
+    def __init__(self, *words, listen="127.0.0.1:0"):
+        command = [PROGRAM, "lab", "--json", "--listen", listen, *map(str, words)]
         self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         self.url = json.loads(self.process.stdout.readline())["url"]
 
@@ -46,6 +46,20 @@ class Page:
         for selector in selectors:
             self.browser.click(selector)
             self.wait()
+
+    def navigate(self, where):
+        """Presses the browser's button "back", "forward" or "refresh"."""
+        self.browser.run("document.body.ariaBusy = true")
+        self.browser.call(f"/{where}", {})
+        self.wait()
+
+    def play_solution(self):
+        self.browser.run("document.getElementById('solution').click()")
+        self.wait()
+
+    def stars(self):
+        """Counts those of all lessons."""
+        return self.browser.text("#exercise").count("★")
 
     def choose(self, exercise):
         self.click(f"#exercise option[value='{exercise}']")

@@ -82,7 +82,7 @@ class LabPage(unittest.TestCase):
 
     def setUp(self):
         self.browser.reset()
-        self.browser.devtools("Storage.clearDataForOrigin", origin=self.lab.url.rstrip("/"), storageTypes="all")
+        self.browser.forget(self.lab.url)
         self.page = Page(self.browser, self.lab.url)
 
     def begin(self, lesson):
