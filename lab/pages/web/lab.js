@@ -2,15 +2,18 @@
 // file, which lab/pages/lab_site.cpp plays in the simulator.
 import { drawDiagram } from "dashboard/diagram.js";
 import { choicesOf, mostInteresting } from "dashboard/diagram_panel.js";
-import { button, byId, capital, download, html, show } from "dashboard/dom.js";
+import { button, byId, download, html, sentence, shortened, show } from "dashboard/dom.js";
 import { accountOf, climaxOf, refusalOf } from "dashboard/lab_account.js";
-import { judge, keepProgress, textOfGoal, wasReached } from "dashboard/lab_goals.js";
+import { judge, textOfGoal } from "dashboard/lab_goals.js";
+import { addEntry, latestOf, linkTo, replaceEntry, stateOf, undone, withVersion } from "dashboard/lab_history.js";
 import { closeMenu, messageMenu, openMenu, replicaMenu } from "dashboard/lab_menus.js";
 import { withKey } from "dashboard/lab_moves.js";
 import { Pane } from "dashboard/lab_pane.js";
 import { Player } from "dashboard/lab_player.js";
+import { hasStar, keepProgress, keptVersions, resetProgress } from "dashboard/lab_progress.js";
+import { makeRepair } from "dashboard/lab_repair.js";
 import { Replay } from "dashboard/lab_replay.js";
-import { goalsOf, hintsOf, movesOf, outcomeOf, reasonOf, taskOf } from "dashboard/lab_sidebar.js";
+import { goalsOf, hintsOf, movesOf, outcomeOf, reasonOf, removableRulesOf, taskOf } from "dashboard/lab_sidebar.js";
 import { glossaryOf } from "dashboard/lab_terms.js";
 import { contextsOf, protocolOf } from "dashboard/runs.js";
 
@@ -24,10 +27,10 @@ const FREE_PLAY = {
 };
 const NO_MESSAGES = { key: "run", slot: 0, slots: [], parts: [] };
 
-const player = new Player(),
-  lastFiles = new Map(); // of each exercise, so that its moves outlast a visit to another
-let exercise = null,
-  files = [], // of this exercise, for undo; the last is the present one
+const player = new Player();
+let shown = null, // a State of lab_history.js
+  wanted = null, // the same, or the one that the server still plays
+  exercise = null, // of `shown`
   contexts = [], // of its run, and perhaps of the control
   runs = [], // for the same: the replay and the facts of the topic that is shown
   goals = [],
@@ -64,7 +67,7 @@ function chooseTopic(key) {
 function drawPanes(t) {
   const { replay } = runs[0],
     view = {
-      file: files.at(-1),
+      file: latestOf(shown).file,
       replay,
       types: messages[replay.group.engine] ?? {},
       maxLiars: exercise.lesson?.liars ?? Infinity,
@@ -84,7 +87,7 @@ function drawPanes(t) {
 // The moment that decides a run: the harm of its attack, or else the messages that its lesson is about.
 function decidingMoment() {
   const [{ replay, facts }] = runs,
-    isStart = exercise.lesson && files.at(-1) === exercise.start;
+    isStart = exercise.lesson && latestOf(shown).file === exercise.start;
   const asked = replay.copies.find(({ message }) => message.kind === exercise.lesson?.moment);
   const isOnlyFooled = replay.run.verdict.told_twice.length > 0 && !facts.some(({ kind }) => kind === "fork");
   const harm = isOnlyFooled ? facts.findLast(({ isAccepted }) => isAccepted) : climaxOf(facts);
@@ -92,7 +95,7 @@ function decidingMoment() {
 }
 
 function drawChooser() {
-  const marksOf = (one) => one.lesson.goals.map((goal) => (wasReached(one, goal) ? "★" : "☆")).join("");
+  const marksOf = (one) => one.lesson.goals.map((goal) => (hasStar(one, goal) ? "★" : "☆")).join("");
   const optionOf = ({ name, title }, label = title || "Your scenario") => html("option", { value: name }, label);
   const attacks = [FREE_PLAY, ...exercises.filter(({ lesson }) => !lesson)];
   show(
@@ -114,28 +117,31 @@ function drawChooser() {
 function drawExercise() {
   const textOf = ({ lesson: { question, goals: names, hints, why, rule } }) =>
     [question, ...names.map(textOfGoal), ...hints, why, rule].join(" ");
-  byId("hints").replaceChildren(exercise.lesson ? hintsOf(exercise.lesson, play) : "");
+  byId("hints").replaceChildren(exercise.lesson ? hintsOf(exercise.lesson, borrow) : "");
   show(byId("words"), glossaryOf(lessons.slice(0, lessons.indexOf(exercise) + 1).map(textOf)));
-  byId("mutant").parentNode.hidden = exercise.lesson !== undefined;
+  byId("removal").hidden = exercise.lesson !== undefined;
 }
 
 function drawSidebar() {
   const [own] = runs,
-    file = files.at(-1),
+    { file, isOwn } = latestOf(shown),
     hasWon = goals.some(({ missing }) => !missing);
   const next = lessons[lessons.indexOf(exercise) + 1] ?? FREE_PLAY;
   show(byId("task"), taskOf(exercise, hasWon));
   show(byId("goals"), goalsOf(exercise, goals));
   show(byId("outcome"), outcomeOf(exercise, own, goals, file !== exercise.start));
+  byId("borrowed").hidden = isOwn || !exercise.lesson;
   byId("reason").replaceChildren(
     ...(hasWon ? [button(`Next: ${next.title}`, { id: "next" }, () => begin(next)), ...reasonOf(exercise)] : []),
   );
-  const moves = movesOf(exercise, file, own.run, play);
+  const moves = movesOf(exercise, file, own.run, move);
   byId("moves").replaceChildren(...moves);
   byId("no-moves").hidden = moves.length > 0;
   show(byId("file"), file);
+  show(byId("mutant"), removableRulesOf(own.run, mutants));
   byId("mutant").value = own.run.mutant?.name ?? "none";
-  byId("undo").disabled = files.length < 2;
+  show(byId("removed"), own.run.mutant && `Now ${own.run.mutant.summary}.`);
+  byId("undo").disabled = shown.versions.length < 2;
 }
 
 function showDiagrams() {
@@ -157,17 +163,17 @@ async function simulate(file) {
     throw new Error("the lab does not answer; start `breakwater lab` again");
   });
   const answer = await response.json();
-  if (!response.ok) throw new Error(answer.detail);
-  return answer;
+  if (response.ok) return answer;
+  const error = new Error(answer.detail.replace(/^the scenario:(?=\d)/, "line "));
+  throw Object.assign(error, { isFaultOfFile: response.status === 400 });
 }
 
 // Stays at the time `t`. A new exercise, or an unsafe run that meets a new goal, jumps to its deciding moment.
-function present(answer, earlier, next, t) {
-  const isNew = earlier.length === 0,
+function present(answer, state, { t, isVisit }) {
+  const isNew = state.exercise !== exercise,
     before = goals,
     hadFocus = document.activeElement.closest("main") !== null;
-  [exercise, files] = [next, [...earlier, answer.file]];
-  lastFiles.set(exercise, answer.file);
+  [shown, exercise] = [state, state.exercise];
   // The events call a file's rules by their name in the file.
   contexts = contextsOf(
     answer.report.runs,
@@ -175,58 +181,97 @@ function present(answer, earlier, next, t) {
   );
   chooseTopic(isNew || exercise.lesson ? "run" : runs[0].replay.topic.key);
   goals = judge(exercise, answer.file, runs[0]);
-  keepProgress(exercise, goals);
+  const metGoals = goals.filter(({ missing }) => !missing).map(({ name }) => name);
+  if (!isVisit) keepProgress(shown, metGoals);
 
   const meetsMore = !isNew && goals.some(({ missing }, at) => !missing && before[at].missing);
   closeMenu();
   const focused = JSON.stringify(document.activeElement.dataset);
   if (isNew) drawExercise();
-  drawPanes(isNew || (meetsMore && !runs[0].run.verdict.safe) ? decidingMoment() : t);
+  drawPanes(isNew || t === null || (meetsMore && !runs[0].run.verdict.safe) ? decidingMoment() : t);
   drawSidebar();
   if (isNew || meetsMore) for (const part of [byId("side"), window]) part.scrollTo(0, 0);
   const parts = [...document.querySelectorAll("#own button:is(.message, .replica)")],
     same = parts.find(({ dataset }) => JSON.stringify(dataset) === focused);
   if (hadFocus && !document.activeElement.closest("main"))
     (same ?? byId(meetsMore ? "next" : "step")).focus({ preventScroll: true });
-
-  const isKnown = answer.file === exercise.start && exercise.name !== "file"; // every lab has it
-  const address = { exercise: exercise.name, ...(!isKnown && { file: answer.file }) };
-  history.replaceState(null, "", `#${new URLSearchParams(address)}`);
 }
 
-// Plays `file`, which then follows the files `earlier`. Returns false if that fails, and then all stays as it was.
-async function play(file, earlier = files, next = exercise, t = player.t) {
-  const request = ++latestRequest;
+// Plays the latest file of `state`, and shows the run at the time `t`, or for null at its deciding moment. A visit
+// leaves the progress alone, and adds nothing to the history. Returns the error, if any; then all stays as it was.
+async function play(state, { t = player.t, isVisit = false, record = isVisit ? replaceEntry : addEntry } = {}) {
+  const request = ++latestRequest,
+    { file, isOwn } = latestOf(state);
+  wanted = state;
   document.body.setAttribute("aria-busy", "true");
-  const answer = await simulate(file).catch((error) => ({ error }));
-  if (request !== latestRequest) return true;
+  const { answer, error } = await simulate(file).then(
+    (played) => ({ answer: played }),
+    (failure) => ({ error: failure }),
+  );
+  if (request !== latestRequest) return;
 
   show(byId("notice"));
-  show(byId("problem"), answer.error && `${capital(answer.error.message)}.`);
-  if (!answer.error) present(answer, earlier, next, t);
+  show(byId("problem"), error && sentence(error.message));
+  if (answer) {
+    const isRewritten = answer.file !== file && state.versions.length > 1; // into the program's own layout
+    present(answer, isRewritten ? withVersion(undone(state), { file: answer.file, isOwn }) : state, { t, isVisit });
+    record(shown);
+  }
+  wanted = shown;
   drawChooser();
   document.body.setAttribute("aria-busy", "false");
-  return !answer.error;
+  return error;
 }
 
-const move = (file, t) => play(file, files, exercise, t);
-const begin = (next, file = lastFiles.get(next) ?? next.start) => play(file, [], next);
-const exerciseNamed = (name) => exercises.find((one) => one.name === name) ?? FREE_PLAY;
-const undo = () => files.length > 1 && play(files.at(-2), files.slice(0, -2));
+const move = (file, t) => play(withVersion(shown, { file, isOwn: latestOf(shown).isOwn }), { t });
+const borrow = (file) => play(withVersion(shown, { file, isOwn: false }));
+const resumed = (one) => stateOf(one, keptVersions(one));
+const begin = (next) => play(resumed(next));
+const exerciseNamed = (name) => [FREE_PLAY, ...exercises].find((one) => one.name === name);
+const undo = () => wanted?.versions.length > 1 && play(undone(wanted));
+const nextLesson = () => lessons.find((one) => !one.lesson.goals.some((goal) => hasStar(one, goal))) ?? lessons[0];
 
-// Without a name, the course goes on at the first lesson without a win. A damaged link opens the start of its exercise.
+// Shows an entry of the history, or a link. Without a name, the course goes on at the first lesson without a star.
 async function followAddress() {
   const address = new URLSearchParams(location.hash.slice(1)),
-    unwon = lessons.find((one) => !one.lesson.goals.some((goal) => wasReached(one, goal))) ?? lessons[0];
-  const next = exerciseNamed(address.get("exercise") ?? opening ?? unwon.name);
-  if (await begin(next, address.get("file") ?? next.start)) return;
-  const problem = byId("problem").textContent;
-  await (address.has("file") ? begin(next, next.start) : begin(lessons[0]));
-  show(byId("problem"), address.has("file") && "The link's moves cannot be played; it may be cut short. ", problem);
+    [name, file] = [address.get("exercise"), address.get("file")];
+  const isUnknown = name !== null && !exerciseNamed(name),
+    next = exerciseNamed(name ?? opening) ?? (file === null ? nextLesson() : FREE_PLAY);
+  const earlier = history.state ? stateOf(next, history.state) : resumed(next),
+    withFile = (text) => withVersion(earlier, { file: text, isOwn: false });
+  const isLink = file !== null || next.name === name,
+    t = history.state ? player.t : null;
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+
+  const error = await play(isLink ? withFile(file ?? next.start) : earlier, { t, isVisit: true });
+  if (error) return offerRepair(error, file ?? latestOf(earlier).file, next, withFile);
+  if (!isUnknown || name === "file") return;
+  const instead = file === null ? "Choose one from the menu above." : "So the link's moves are shown as free play.";
+  show(byId("problem"), `This lab has no lesson or attack “${shortened(name, 60)}”. ${instead}`);
+}
+
+// Shows the start of the exercise instead of a `file` that cannot be played. The address keeps the file.
+async function offerRepair(error, file, next, withFile) {
+  const fallback = stateOf(file === next.start ? lessons[0] : next);
+  if (await play(fallback, { isVisit: true, record: () => {} })) return;
+
+  const problem = sentence(error.message);
+  const open = makeRepair(file, problem, async (corrected) => {
+    const again = await play(withFile(corrected), { t: null, isVisit: true });
+    if (again) complain();
+    return again && sentence(again.message);
+  });
+  const complain = () =>
+    byId("problem").replaceChildren(
+      `The file cannot be played. ${problem} `,
+      button("Correct the file", { id: "repair" }, open),
+    );
+  complain();
+  if (error.isFaultOfFile) open();
 }
 
 async function copyLink() {
-  const isCopied = await navigator.clipboard?.writeText(location.href).then(
+  const isCopied = await navigator.clipboard?.writeText(linkTo(shown)).then(
     () => true,
     () => false,
   );
@@ -240,25 +285,31 @@ function showFile() {
 
 // --- the controls
 
-byId("mutant").append(...mutants.map((name) => html("option", { value: name }, name)));
-
 const on = (id, type, act) => byId(id).addEventListener(type, ({ target }) => exercise && act(target.value));
 on("exercise", "change", (name) => begin(exerciseNamed(name)));
 on("topic", "change", (key) => {
   chooseTopic(key);
   drawPanes(decidingMoment());
 });
-on("mutant", "change", (name) => play(withKey(files.at(-1), "mutant", name)));
+on("mutant", "change", (name) => move(withKey(latestOf(shown).file, "mutant", name)));
 on("undo", "click", undo);
-on("again", "click", async () => (await play(exercise.start)) && player.goTo(decidingMoment()));
+on("again", "click", () => play(withVersion(shown, { file: exercise.start, isOwn: true }), { t: null }));
+on("reset", "click", () => byId("reset-dialog").showModal());
+on("confirm-reset", "click", () => {
+  resetProgress();
+  play(stateOf(lessons[0]), { t: null });
+});
 on("link", "click", copyLink);
 on("show-diagram", "click", showDiagrams);
 on("show-file", "click", showFile);
 on("save-file", "click", () =>
-  download(`${exercise.name}.toml`, new Blob([files.at(-1)], { type: "application/toml" })),
+  download(`${exercise.name}.toml`, new Blob([latestOf(shown).file], { type: "application/toml" })),
 );
 for (const close of document.querySelectorAll("dialog .close"))
   close.addEventListener("click", () => close.closest("dialog").close());
-addEventListener("keydown", (event) => (event.ctrlKey || event.metaKey) && event.key === "z" && undo());
-addEventListener("hashchange", followAddress);
+addEventListener("keydown", ({ ctrlKey, metaKey, shiftKey, key, target }) => {
+  const isTaken = target.closest("input:not([type=range]), dialog"); // a field has an undo of its own
+  if ((ctrlKey || metaKey) && !shiftKey && key.toLowerCase() === "z" && !isTaken) undo();
+});
+addEventListener("popstate", followAddress); // also when the user enters another link
 followAddress();

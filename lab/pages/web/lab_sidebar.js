@@ -1,8 +1,9 @@
 // The sidebar of the lab's page: the lesson, its goals, the outcome of the run, and the user's moves.
 import { button, capital, counted, html, listed, sentence } from "dashboard/dom.js";
 import { obstacleOf } from "dashboard/lab_account.js";
-import { buyersOf, textOfGoal, told, wasReached } from "dashboard/lab_goals.js";
+import { buyersOf, textOfGoal, told } from "dashboard/lab_goals.js";
 import { tablesNamed, without, withoutLiar } from "dashboard/lab_moves.js";
+import { hasStar } from "dashboard/lab_progress.js";
 import { headlineOf } from "dashboard/runs.js";
 
 const paragraph = (name, ...words) => html("p", {}, html("b", {}, `${name} `), ...words);
@@ -28,18 +29,27 @@ export function taskOf({ title, lesson, explanation, source }, hasWon) {
 
 export const goalsOf = (exercise, goals) =>
   goals.map(({ name, missing }, at) => {
-    const [looks, words] = !missing
-      ? ["met", "This run meets the goal: "]
-      : wasReached(exercise, name)
-        ? ["earlier", "An earlier run met the goal: "]
-        : ["open", "Open goal: "];
+    const isEarned = hasStar(exercise, name),
+      words = !missing ? "This run meets the goal: " : isEarned ? "An earlier run met the goal: " : "Open goal: ";
     return html(
       "li",
-      { class: looks, "data-goal": name },
-      html("span", { class: "unseen" }, words),
+      { class: `${missing ? "open" : "met"}${isEarned ? " earned" : ""}`, "data-goal": name },
+      html("span", { class: "for-screen-readers" }, words),
       `${at + 1}. ${textOfGoal(name)}`,
     );
   });
+
+// The options of "Remove a rule": those of the run's engine, and any other mutant that its file names.
+export function removableRulesOf({ group, mutant }, rulesByEngine) {
+  const rules = rulesByEngine[group.engine] ?? [],
+    others = mutant && !rules.some(({ name }) => name === mutant.name) ? [mutant] : [];
+  return [
+    html("option", { value: "none" }, "Keep all rules"),
+    ...[...rules, ...others].map(({ name, summary }) =>
+      html("option", { value: name }, `${capital(summary)} (${name})`),
+    ),
+  ];
+}
 
 // What the buyers were told. Under load, they are too many to list.
 function answersOf(run) {
@@ -61,7 +71,7 @@ function answersOf(run) {
 export function outcomeOf(exercise, { run, facts }, goals, hasMoved) {
   const met = goals.filter(({ missing }) => !missing).length,
     open = goals.filter(({ missing }) => missing);
-  const next = hasMoved && (open.find(({ name }) => !wasReached(exercise, name)) ?? (met === 0 && open.at(-1)));
+  const next = hasMoved && (open.find(({ name }) => !hasStar(exercise, name)) ?? (met === 0 && open.at(-1)));
   const obstacle = met === 0 && obstacleOf(facts);
   return [
     met > 0 && html("h3", { id: "won", class: "good" }, `This run meets ${met} of ${counted(goals.length, "goal")}.`),
