@@ -1,6 +1,7 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
 
-import { carriedDigest, diagramOf, isClient, isFalse, isNull, PREPARATIONS } from "dashboard/diagram_rows.js";
+import { carriedDigest, isClient, isFalse, isNull, PREPARATIONS } from "dashboard/account_events.js";
+import { diagramOf } from "dashboard/diagram_rows.js";
 import { capital, counted, listed, number, replicas, sentence, shortened, svg, uncapital } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { refusalInWords, VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
@@ -154,12 +155,8 @@ class Drawing {
   letter(digest) {
     return this.batches.get(digest)?.letter ?? "";
   }
-  // Names a lane. A client that asks for exactly one booking in this diagram is named after that booking.
   nameOf(id) {
-    if (!isClient(id)) return `replica ${id}`;
-    const isHere = ({ slot }) => this.topic.parts || slot === this.topic.slot;
-    const commands = this.run?.commands.filter((command) => command.client === id && isHere(command)) ?? [];
-    return (commands.length === 1 && commands[0].booking) || id;
+    return this.log.nameOf(id, this.topic);
   }
   labelOf({ message }) {
     const { kind, digest, detail, slot, view } = message,
@@ -221,7 +218,9 @@ class Drawing {
       const caption = twin
         ? `${content}. It is not batch ${twin}: it has another time, or other requests (${digest})`
         : content;
-      const outcome = executed?.what.length > 0 ? `: ${told(executed, "; ")}` : "";
+      // A batch that only repeats earlier requests has no outcomes, and its event lists the commands.
+      const hasOutcomes = executed?.what.length > 0 && String(executed.what) !== String(asked?.what);
+      const outcome = hasOutcomes ? `: ${told(executed, "; ")}` : "";
       this.y += 8;
       this.add(
         svg(

@@ -62,7 +62,6 @@ const REFUSALS = {
 // Puts the `why` of a "refused" event into words.
 export const refusalInWords = (why) => (Object.hasOwn(REFUSALS, why) ? REFUSALS[why] : why.replaceAll("_", " "));
 
-export { isProposal } from "dashboard/account_events.js";
 export const keyOf = (slot, view) => (slot > 0 ? `slot-${slot}` : `view-${view}`);
 
 // Each replica's events are kept apart, so a Byzantine replica that floods pushes out only its own.

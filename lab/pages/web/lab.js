@@ -1,9 +1,8 @@
 // The page of `breakwater lab` (docs/lab.md). Its state is an exercise and one scenario file. Each click makes a new
 // file, which lab/pages/lab_site.cpp plays in the simulator.
 import { drawDiagram } from "dashboard/diagram.js";
-import { choicesOf, mostInteresting } from "dashboard/diagram_panel.js";
 import { button, byId, download, html, sentence, shortened, show } from "dashboard/dom.js";
-import { accountOf, climaxOf, refusalOf } from "dashboard/lab_account.js";
+import { climaxOf, runsOf } from "dashboard/lab_account.js";
 import { judge, textOfGoal } from "dashboard/lab_goals.js";
 import { addEntry, latestOf, linkTo, replaceEntry, stateOf, undone, withVersion } from "dashboard/lab_history.js";
 import { closeMenu, messageMenu, openMenu, replicaMenu } from "dashboard/lab_menus.js";
@@ -12,7 +11,6 @@ import { Pane } from "dashboard/lab_pane.js";
 import { Player } from "dashboard/lab_player.js";
 import { hasStar, keepProgress, keptVersions, resetProgress } from "dashboard/lab_progress.js";
 import { makeRepair } from "dashboard/lab_repair.js";
-import { Replay } from "dashboard/lab_replay.js";
 import { goalsOf, hintsOf, movesOf, outcomeOf, reasonOf, removableRulesOf, taskOf } from "dashboard/lab_sidebar.js";
 import { glossaryOf } from "dashboard/lab_terms.js";
 import { contextsOf, protocolOf } from "dashboard/runs.js";
@@ -25,7 +23,6 @@ const FREE_PLAY = {
   explanation: "Ada and Ben ask for the same suite. Any number of replicas may lie.",
   start: lessons[0].start.replace(/^(title|source) = .*\n/gm, ""),
 };
-const NO_MESSAGES = { key: "run", slot: 0, slots: [], parts: [] };
 
 const player = new Player();
 let shown = null, // a State of lab_history.js
@@ -38,22 +35,13 @@ let shown = null, // a State of lab_history.js
 
 // --- drawing
 
-function runOf(context, topicKey, title) {
-  const choices = choicesOf(context),
-    chosen = choices.find(({ topic }) => topic.key === topicKey) ?? mostInteresting(choices);
-  const replay = new Replay(context, chosen?.topic ?? NO_MESSAGES);
-  return { run: context.run, choices, replay, facts: accountOf(replay), title };
-}
-
 function chooseTopic(key) {
-  const [own, control] = contexts,
-    { mutant } = own.run;
-  runs = [runOf(own, key, `Your run: ${protocolOf(own.run)}${mutant ? ", one rule removed" : ""}`)];
-  const { choices, replay, facts } = runs[0];
-  if (control) {
-    runs.push(runOf(control, replay.topic.key, `The same moves: ${protocolOf(control.run)}, all rules`));
-    if (!own.run.verdict.safe && control.run.verdict.safe) runs[1].refusal = refusalOf(runs[1].facts, facts);
-  }
+  const titleOf = ({ run }, at) =>
+    at === 0
+      ? `Your run: ${protocolOf(run)}${run.mutant ? ", one rule removed" : ""}`
+      : `The same moves: ${protocolOf(run)}, all rules`;
+  runs = runsOf(contexts, key).map((run, at) => ({ ...run, title: titleOf(run, at) }));
+  const [{ choices, replay }] = runs;
   show(
     byId("topic"),
     choices.map(({ topic, label }) => html("option", { value: topic.key }, label)),
@@ -179,7 +167,9 @@ function present(answer, state, { t, isVisit }) {
     answer.report.runs,
     answer.events.replace(/\brule (?=\d)/g, "move ").replace(/the rules end/g, "the moves end"),
   );
-  chooseTopic(isNew || exercise.lesson ? "run" : runs[0].replay.topic.key);
+  // Without a rule, the run may go wrong in another slot.
+  const isOtherRun = isNew || contexts[0].run.mutant?.name !== runs[0].run.mutant?.name;
+  chooseTopic(isOtherRun || exercise.lesson ? "run" : runs[0].replay.topic.key);
   goals = judge(exercise, answer.file, runs[0]);
   const metGoals = goals.filter(({ missing }) => !missing).map(({ name }) => name);
   if (!isVisit) keepProgress(shown, metGoals);
@@ -188,7 +178,7 @@ function present(answer, state, { t, isVisit }) {
   closeMenu();
   const focused = JSON.stringify(document.activeElement.dataset);
   if (isNew) drawExercise();
-  drawPanes(isNew || t === null || (meetsMore && !runs[0].run.verdict.safe) ? decidingMoment() : t);
+  drawPanes(isOtherRun || t === null || (meetsMore && !runs[0].run.verdict.safe) ? decidingMoment() : t);
   drawSidebar();
   if (isNew || meetsMore) for (const part of [byId("side"), window]) part.scrollTo(0, 0);
   const parts = [...document.querySelectorAll("#own button:is(.message, .replica)")],

@@ -1,9 +1,12 @@
 // Puts the account of a run (gateway/web/account_run.js) into sentences. Each belongs to one frame of a Replay, and is
 // true of what that frame shows.
 import { firstsOf, groupsOf, isClient, isDecision, isFalse, isNull, sortedIds } from "dashboard/account_events.js";
+import { choicesOf, mostInteresting } from "dashboard/account_topics.js";
 import { capital, listed, number, replicas, sentence } from "dashboard/dom.js";
+import { Replay } from "dashboard/lab_replay.js";
 import { refusalInWords } from "dashboard/message_log.js";
 
+const NO_MESSAGES = { key: "run", slot: 0, slots: [], parts: [] };
 // With these reasons, a replica refuses a lie. The others only say that a message came at the wrong time.
 const REFUSED_LIES = /^(bad_|equivocation|contradicts_vote|conflicts_with_committed|digest_mismatch|not_primary)/;
 
@@ -274,7 +277,7 @@ function answers(replay) {
 
 // Returns the facts of a Replay in their order. Each has its `text`, its `kind`, the time `t` of its frame, and perhaps
 // `quorums` to draw. A fact in which the protocol resists has a `check`, which is equal if another run resists alike.
-export function accountOf(replay) {
+function accountOf(replay) {
   const parts = [
     steps,
     lies,
@@ -294,7 +297,7 @@ export function accountOf(replay) {
 
 // The fact at which the control stops the harm of the user's `own` run, if the accounts show one. Both runs have the
 // same letters. A fork is stopped by a check on one of its batches; a false answer alone is stopped by the buyer.
-export function refusalOf(control, own) {
+function refusalOf(control, own) {
   const checks = control.filter(({ check }) => check && !own.some((fact) => fact.check === check)),
     harm = own.find(({ kind }) => kind === "fork");
   if (!harm) return firstOf(checks, ["outvoted"]);
@@ -302,6 +305,23 @@ export function refusalOf(control, own) {
   const short = checks.filter(({ kind, batch }) => kind === "shortfall" && harm.letters.includes(batch.letter));
   const stops = checks.filter(({ kind }) => kind === "refusal" || kind === "carried");
   return short.find(({ batch }) => batch.isFalse) ?? checks.find((fact) => [...short, ...stops].includes(fact));
+}
+
+// Takes the contexts of the user's run and perhaps of its control. Returns for each the `replay` and the `facts` of the
+// topic `key`, or else of the most interesting one. The control shows the same topic, even if it has no such messages.
+export function runsOf(contexts, key) {
+  const runOf = (context, choose, beside) => {
+    const choices = choicesOf(context),
+      replay = new Replay(context, choose(choices)?.topic ?? NO_MESSAGES, beside);
+    return { run: context.run, choices, replay, facts: accountOf(replay) };
+  };
+  const withKey = (choices, wanted) => choices.find(({ topic }) => topic.key === wanted);
+  const own = runOf(contexts[0], (choices) => withKey(choices, key) ?? mostInteresting(choices));
+  if (contexts.length === 1) return [own];
+
+  const control = runOf(contexts[1], (choices) => withKey(choices, own.replay.topic.key), own.replay),
+    isStopped = !own.run.verdict.safe && control.run.verdict.safe;
+  return [own, { ...control, refusal: isStopped && refusalOf(control.facts, own.facts) }];
 }
 
 // What stood in the way of an attack that failed.

@@ -1,12 +1,10 @@
-// The goals that a lesson can set (kGoals in lab/scenario/file.cpp), and the goals that this browser has reached.
+// The goals that a lesson can set (kGoals in lab/scenario/file.cpp), judged by the account of a run.
 import { isProposal } from "dashboard/account_events.js";
 import { carriesOver, forksOf, newViewsOf } from "dashboard/account_run.js";
 import { listed, replicas } from "dashboard/dom.js";
 import { quoted } from "dashboard/lab_account.js";
 import { withoutMoves } from "dashboard/lab_moves.js";
 import { keyOf } from "dashboard/message_log.js";
-
-const STORAGE_KEY = "breakwater-lab-goals";
 
 export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
 export const told = ({ booking, answer, to_ms: ms }) =>
@@ -106,23 +104,4 @@ export function judge(exercise, file, played) {
     name,
     missing: breaksSetting(exercise, file, played.run) || GOALS[name].lacks(played),
   }));
-}
-
-// A browser may refuse to store anything. The progress then lasts as long as the page.
-const reached = new Set();
-function withStorage(act) {
-  try {
-    act(localStorage);
-  } catch {}
-}
-const load = (storage) => {
-  for (const key of JSON.parse(storage.getItem(STORAGE_KEY) ?? "[]")) reached.add(key);
-};
-withStorage(load);
-
-export const wasReached = ({ name }, goal) => reached.has(`${name} ${goal}`);
-export function keepProgress({ name }, goals) {
-  withStorage(load); // another tab may have added some
-  for (const goal of goals) if (!goal.missing) reached.add(`${name} ${goal.name}`);
-  withStorage((storage) => storage.setItem(STORAGE_KEY, JSON.stringify([...reached])));
 }

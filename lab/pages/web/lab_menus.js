@@ -1,9 +1,8 @@
 // The menus that a click on a message or a replica opens. Each choice calls `play` with a new scenario file.
-import { isClient } from "dashboard/diagram_rows.js";
+import { isClient, isProposal } from "dashboard/account_events.js";
 import { button, byId, capital, counted, html, number } from "dashboard/dom.js";
 import { withKey, withRule, withStep } from "dashboard/lab_moves.js";
 import { describe } from "dashboard/lab_pane.js";
-import { isProposal } from "dashboard/message_log.js";
 
 const CLIENT_MESSAGES = { request: {}, reply: { has_slot: true, can_equivocate: true } };
 const LIES = {
