@@ -276,7 +276,9 @@ class Drawing {
   // Both quorums, one above the other, under the names of the replicas.
   quorums() {
     const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4),
-      word = this.engine.quorumWord;
+      // A lying leader of Raft also counts the followers that stored its other batch.
+      areQuorums = sides.every(({ quorum }) => quorum.length >= this.group.quorum),
+      word = areQuorums ? this.engine.quorumWord : "side";
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);
     const culprits = !this.engine.signs
       ? shared.filter((id) => this.byzantine.includes(id) || this.falseSenders.includes(id))
@@ -438,7 +440,7 @@ class Drawing {
     );
   }
   // Returns the two lines of text in a mark on a replica's lifeline.
-  wordsOf({ type, kind, digest, voters, accused, answer }) {
+  wordsOf({ type, kind, replica, digest, voters, accused, answer }) {
     if (type === "convicted") return ["has proof", `against ${accused}`];
     if (type === "answered") return answer === "accepted" ? [answer, ""] : answer.replaceAll("_", " ").split(": ");
 
@@ -450,7 +452,8 @@ class Drawing {
     };
     const name = `${Object.hasOwn(names, kind) ? names[kind] : "?"} ${this.letter(digest)}`.trim();
     if (voters.length > 0) return [name, `by ${voters.join(voters.length > 4 ? " " : ", ")}`];
-    return [name, this.engine.broadcastsVotes ? "" : `told by ${this.engine.leaderWord}`];
+    const isFollower = !this.engine.broadcastsVotes && !this.proposers.includes(replica);
+    return [name, isFollower ? `told by ${this.engine.leaderWord}` : ""];
   }
   markRow({ marks }) {
     let highest = 30;

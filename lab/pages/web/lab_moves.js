@@ -1,7 +1,8 @@
 // Turns a click into one rule or step of a scenario file (docs/scenarios.md). Each function returns the new file. It
 // takes a file as the program writes it: an empty line comes before each table, and the rules come before the steps.
+
+import { isClient } from "dashboard/account_events.js";
 import { allSends } from "dashboard/client_events.js";
-import { isClient } from "dashboard/diagram_rows.js";
 
 const tablesOf = (file) => file.trim().split("\n\n");
 const fileOf = (tables) => `${tables.join("\n\n")}\n`;

@@ -1,6 +1,7 @@
 // Play, pause and step for the lab's panes. They share one time, which visits the frames of all of them.
+
+import { sortedIds } from "dashboard/account_events.js";
 import { byId, number, show } from "dashboard/dom.js";
-import { sortedIds } from "dashboard/lab_replay.js";
 
 const FRAME_MS = 1300;
 const KEYS = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };

@@ -5,8 +5,6 @@ import { Account } from "dashboard/account_run.js";
 import { layOut } from "dashboard/diagram_rows.js";
 import { number } from "dashboard/dom.js";
 
-export { sortedIds };
-
 // A new step keeps this far from the frames, if there is time, so that real processes have finished the frame before.
 const STEP_MARGIN_MS = 100;
 
