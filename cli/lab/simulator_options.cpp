@@ -46,10 +46,7 @@ std::string_view engine_for_mutant(const std::string& mutant) {
 }
 
 void expect_engine_of_mutant(const std::string& mutant, std::string_view engine) {
-  const scenario::MutantDescription found = *scenario::find_mutant(mutant);
-  if (found.engine == nullptr || found.engine->name == engine) return;
-  throw UserError(fmt::format("the mutant '{}' is in the engine {}, but this run is of {}; see its harm with: {}",
-                              mutant, found.engine->name, engine, found.command));
+  or_throw(scenario::expect_engine(mutant, engine));
 }
 
 std::string read_scenario_text(const std::string& file) {

@@ -69,10 +69,14 @@ Json message_types_json() {
   return all;
 }
 
+// The rules that the user can remove, by engine.
 Json removable_rules_json() {
-  Json all = Json::array();
-  for (const MutantDescription& mutant : mutants()) {
-    if (mutant.is_protocol_rule) all.push_back(mutant.name);
+  Json all = Json::object();
+  for (const EngineDescriptor* engine : engines()) {
+    for (const MutantDescription& mutant : mutants()) {
+      if (mutant.is_protocol_rule && expect_engine(mutant.name, engine->name))
+        all[std::string(engine->name)].push_back({{"name", mutant.name}, {"summary", mutant.summary}});
+    }
   }
   return all;
 }
@@ -123,6 +127,8 @@ void limit_this_run() {
 HttpResponse play_file(const std::string& text) {
   const auto scenario = parse(text, "the scenario", Target::simulator);
   if (!scenario) return gateway::problem(400, "malformed", scenario.error());
+  const auto fits = expect_engine(scenario->mutant, scenario->options.engine);
+  if (!fits && !scenario->options.may_change) return gateway::problem(400, "malformed", fits.error());
 
   const auto played = run_in_child([&] {
     silence_aborts();

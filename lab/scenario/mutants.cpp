@@ -98,6 +98,14 @@ std::expected<MutantDescription, std::string> find_mutant(std::string name) {
   return std::unexpected(fmt::format("there is no mutant '{}'; {}", name, fix));
 }
 
+std::expected<void, std::string> expect_engine(const std::string& mutant, std::string_view engine) {
+  const MutantDescription found = *find_mutant(mutant);
+  if (found.engine == nullptr || found.engine->name == engine) return {};
+  return std::unexpected(
+      fmt::format("the mutant '{}' is in the engine {}, but this run is of {}; see its harm with: {}", mutant,
+                  found.engine->name, engine, found.command));
+}
+
 std::string_view requested_mutant() {
   const char* const name = std::getenv("BW_MUTANT");
   return name == nullptr ? "" : name;

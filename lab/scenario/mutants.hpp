@@ -23,6 +23,9 @@ const std::vector<MutantDescription>& mutants();
 // "none" and the empty name give an empty description. The error is one line with a fix.
 std::expected<MutantDescription, std::string> find_mutant(std::string name);
 
+// Refuses a mutant of another engine, because a run would then pass without meeting it. The name must be a known one.
+std::expected<void, std::string> expect_engine(const std::string& mutant, std::string_view engine);
+
 // The value of the environment variable BW_MUTANT, or empty. The variable has no effect by itself.
 std::string_view requested_mutant();
 
