@@ -13,6 +13,7 @@ namespace breakwater::charts {
 namespace {
 
 using Anchor = Svg::Anchor;
+using Direction = Svg::Direction;
 
 constexpr double kTextLine = 18;
 
@@ -43,6 +44,8 @@ class Scale {
     const double first = ticks_.front(), last = ticks_.back(), inside = std::clamp(value, first, last);
     return is_logarithmic_ ? std::log(inside / first) / std::log(last / first) : inside / last;
   }
+  bool is_below(double value) const { return value < ticks_.front(); }
+  bool is_above(double value) const { return value > ticks_.back(); }
   const std::vector<double>& ticks() const { return ticks_; }
   // Whether a tick gets no label. If there are many, only the powers of ten have one, or every other tick.
   bool is_minor(double tick) const {
@@ -76,11 +79,40 @@ class Scale {
   std::vector<double> ticks_;  // at least two
 };
 
-// Writes `gap` pixels to the right of `x`, unless `x` is beyond `last_x`.
-void write_beside(Svg& svg, double x, double y, const std::string& text, const std::string& css, double last_x,
-                  double gap) {
-  const bool is_left = x > last_x;
-  svg.text(x, y, text, is_left ? Anchor::end : Anchor::start, "halo bold " + css, is_left ? -6 : gap);
+// Writes `gap` pixels to the right of `x`, or else to its left, if that fits on a phone. Otherwise the text lies across
+// `x`, which divides it as it divides the plot. So it stays inside at any width.
+void write_beside(Svg& svg, double x, double y, const std::string& text, const std::string& css, double gap) {
+  constexpr double kNarrowestPlot = 250, kLeftGap = 6;
+  const double width = text_width(text);
+  const std::string looks = "halo bold " + css;
+  if (gap + width <= (1 - x) * kNarrowestPlot) svg.text(x, y, text, Anchor::start, looks, gap);
+  else if (kLeftGap + width <= x * kNarrowestPlot) svg.text(x, y, text, Anchor::end, looks, -kLeftGap);
+  else svg.text(x, y, text, Anchor::middle, looks, (0.5 - x) * width);
+}
+
+// Returns the lower edge of the note.
+double explain_arrowheads(Svg& svg, double top) {
+  svg.label(top + kTextLine - 6, "An arrowhead marks an interval that is cut off.", "note small");
+  return top + kTextLine;
+}
+
+// Draws a point's two intervals, with an arrowhead where an axis cuts one off. Returns whether that has happened.
+bool draw_intervals(Svg& svg, const CurvePoint& p, const Scale& x, const Scale& y, const auto& y_at,
+                    const std::string& css) {
+  const double at_x = x.at(p.x.value), at_y = y_at(p.y.value);
+  svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, css);
+  svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), css);
+
+  bool is_cut = false;
+  const auto mark = [&](double end_x, double end_y, Direction direction) {
+    svg.arrowhead(end_x, end_y, direction, css);
+    is_cut = true;
+  };
+  if (p.x.low < p.x.value && x.is_below(p.x.low)) mark(0, at_y, Direction::left);
+  if (p.x.high > p.x.value && x.is_above(p.x.high)) mark(1, at_y, Direction::right);
+  if (p.y.low < p.y.value && y.is_below(p.y.low)) mark(at_x, y_at(p.y.low), Direction::down);
+  if (p.y.high > p.y.value && y.is_above(p.y.high)) mark(at_x, y_at(p.y.high), Direction::up);
+  return is_cut;
 }
 
 constexpr double kRow = 22, kBar = 15;  // in pixels
@@ -91,6 +123,7 @@ double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars, double limi
   const auto end_of = [](const Bar& bar) {
     return std::max(bar.length.value, std::min(bar.length.high, 1.5 * bar.length.value));
   };
+  const auto is_cut = [&](const Bar& bar) { return bar.length.high > end_of(bar); };
   for (const Bar& bar : bars) limit = std::max(limit, end_of(bar));
 
   for (const Bar& bar : bars) {
@@ -98,10 +131,11 @@ double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars, double limi
     svg.label(top + 12, bar.name);
     svg.rect(0, top, std::max(0.0, bar.length.value) / limit, kBar, bar.css);
     svg.line(std::clamp(bar.length.low / limit, 0.0, end), top + kBar / 2, end, top + kBar / 2, "thick");
+    if (is_cut(bar)) svg.arrowhead(end, top + kBar / 2, Direction::right, "");
     svg.text(end, top + 12, bar.text, Anchor::start, "bold", 6);
     top += kRow;
   }
-  return top;
+  return std::ranges::any_of(bars, is_cut) ? explain_arrowheads(svg, top) : top;
 }
 
 double draw_stacked_bars(Svg& svg, double top, const std::vector<StackedBar>& bars) {
@@ -148,13 +182,14 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
     if (span.to > span.from)
       svg.rect(x.at(span.from), top, x.at(span.to) - x.at(span.from), plot.height, span.css, span.hint);
     else svg.line(x.at(span.from), top, x.at(span.from), bottom, span.css);
-    if (!span.label.empty()) write_beside(svg, x.at(span.from), top + 14, span.label, span.css, 0.45, 6);
+    if (!span.label.empty()) write_beside(svg, x.at(span.from), top + 14, span.label, span.css, 6);
   }
   for (const Span& span : plot.y_spans) {
     svg.line(0, y_at(span.from), 1, y_at(span.from), span.css);
     svg.text(0, y_at(span.from) - 4, span.label, Anchor::start, "halo " + span.css, 4);
   }
 
+  bool has_cut_interval = false;
   for (const auto& [css, points, is_joined] : plot.curves) {
     const CurvePoint* before = nullptr;
     for (const CurvePoint& p : points) {
@@ -166,16 +201,14 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
       else if (is_drawn) svg.circle(at_x, at_y, 2, colour);  // after a gap, it may be the only point
       before = is_drawn ? &p : nullptr;
       if (!is_drawn || p.hint.empty()) continue;
-      svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, colour);
-      svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), colour);
+      has_cut_interval |= draw_intervals(svg, p, x, y, y_at, colour);
       svg.circle(at_x, at_y, 3.5, colour, p.hint);
     }
   }
   for (double above = 8; const Curve& mark : plot.marks) {
     for (const CurvePoint& p : mark.points) {
       svg.circle(x.at(p.x.value), y_at(p.y.value), 5, mark.css, p.hint);
-      write_beside(svg, x.at(p.x.value), y_at(p.y.value) - std::exchange(above, above + 16), p.hint, mark.css, 0.55,
-                   20);
+      write_beside(svg, x.at(p.x.value), y_at(p.y.value) - std::exchange(above, above + 16), p.hint, mark.css, 20);
     }
   }
 
@@ -184,10 +217,11 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
   for (const auto& [name, spans] : plot.bands) {
     svg.text(0, y_below + 19, name, Anchor::end, "note", -6);
     for (const Span& span : spans)
-      svg.band(x.at(span.from), y_below + 6, x.at(span.to) - x.at(span.from), span.label, span.css, span.hint);
+      svg.band(x.at(span.from), y_below + 6, x.at(span.to) - x.at(span.from), {span.label, span.brief_label}, span.css,
+               span.hint);
     y_below += kTextLine + 6;
   }
-  return y_below;
+  return has_cut_interval ? explain_arrowheads(svg, y_below) : y_below;
 }
 
 }  // namespace breakwater::charts

@@ -49,7 +49,8 @@ struct Curve {
 struct Span {
   double from, to;
   std::string css, label = {};
-  std::string hint = {};  // its tooltip
+  std::string hint = {};         // its tooltip
+  std::string brief_label = {};  // in a band, if `label` does not fit
 };
 
 // A row of bars below a plot, along its x axis.

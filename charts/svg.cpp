@@ -3,23 +3,33 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+#include <nlohmann/json.hpp>
+#include <utility>
 
 #include "charts/figure.hpp"
+#include "core/text/printable.hpp"
+#include "gateway/http/json.hpp"
 
 namespace breakwater::charts {
 
+namespace {
+
+// In this order. XML forbids U+FFFE and U+FFFF, although they are valid UTF-8.
+constexpr std::pair<std::string_view, std::string_view> kXmlReplacements[] = {
+    {"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"\uFFFE", "\uFFFD"}, {"\uFFFF", "\uFFFD"}};
+
+}  // namespace
+
 std::string escaped(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      default: out += c;
-    }
-  }
-  return out;
+  auto valid = gateway::Json::parse(gateway::serialize(text)).get<std::string>();
+  for (const auto& [from, to] : kXmlReplacements) boost::replace_all(valid, from, to);
+  return printable(std::move(valid));
+}
+
+double text_width(std::string_view text) {
+  constexpr double kLetter = 7.8;
+  return kLetter * static_cast<double>(text.size());
 }
 
 Svg::Svg(std::string title, int left_margin, int right_margin)
@@ -59,18 +69,33 @@ void Svg::label(double y, std::string_view content, std::string_view css, double
   text(0, y, content, Anchor::start, css, dx - left_margin_);
 }
 
-void Svg::band(double x, double y, double width, std::string_view caption, std::string_view css,
+void Svg::arrowhead(double x, double y, Direction direction, std::string_view css) {
+  shapes_ += fmt::format(R"svg(<svg x="{:.2f}%" y="{:.1f}" class="cut {}"><path d="M3 0l-8 4.5v-9z" )svg"
+                         R"svg(transform="rotate({})"/></svg>)svg",
+                         100 * x, y, css, 90 * static_cast<int>(direction));
+}
+
+void Svg::band(double x, double y, double width, const Captions& captions, std::string_view css,
                std::string_view hint) {
-  constexpr double kHeight = 18, kThinnest = 0.004;
+  constexpr double kHeight = 18, kThinnest = 0.004, kIndent = 4;
+  std::string texts;  // chart.css shows the one that suits the bar's width
+  double until = 1e4;
+  for (const std::string_view caption : {captions.full, captions.brief}) {
+    if (caption.empty()) continue;
+    const double from = kIndent + 0.9 * text_width(caption);  // its font is small
+    texts +=
+        fmt::format(R"(<text x="{}" y="13" style="--room: {:.2f}cqw; --from: {:.0f}px; --until: {:.0f}px">{}</text>)",
+                    kIndent, 100 * width, from, std::exchange(until, from), escaped(caption));
+  }
   shapes_ += fmt::format(R"(<svg x="{:.2f}%" y="{:.1f}" width="{:.2f}%" height="{}" class="band {}"><title>{}</title>)"
-                         R"(<rect width="100%" height="100%"/><text x="4" y="13">{}</text></svg>)",
-                         100 * x, y, 100 * std::max(width, kThinnest), kHeight, css, escaped(hint), escaped(caption));
+                         R"(<rect width="100%" height="100%"/>{}</svg>)",
+                         100 * x, y, 100 * std::max(width, kThinnest), kHeight, css, escaped(hint), texts);
   height_ = std::max(height_, y + kHeight);
 }
 
 std::string Svg::element() const {
   return fmt::format(
-      R"(<figure style="padding: 0 {}px 0 {}px"><svg class="chart" width="100%" height="{:.0f}" role="img" )"
+      R"(<figure class="chart-area" style="padding: 0 {}px 0 {}px"><svg class="chart" width="100%" height="{:.0f}" role="img" )"
       R"(aria-label="{}">{}</svg></figure>)",
       right_margin_, left_margin_, height_, escaped(title_), shapes_);
 }

@@ -10,13 +10,21 @@
 
 namespace breakwater::charts {
 
-// Replaces "&", "<", ">" and quotes with entities.
+// Makes any bytes the text of an element or an attribute, in XML or HTML. Markup becomes entities, a control
+// character "?", and invalid UTF-8 U+FFFD.
 std::string escaped(std::string_view text);
+
+// Estimates the width of a bold text in pixels, for a wide font. Only the browser knows the true one.
+double text_width(std::string_view text);
 
 // An x is a share of the plot's width, from 0 to 1. A y is in pixels from the top. One thread.
 class Svg {
  public:
   enum class Anchor { start, middle, end };
+  enum class Direction { right, down, left, up };
+  struct Captions {
+    std::string_view full, brief;  // either may be empty
+  };
 
   // Screen readers read `title` instead of the drawing. The margins are the pixels beside the plot, for an axis.
   explicit Svg(std::string title, int left_margin = 0, int right_margin = 0);
@@ -29,8 +37,11 @@ class Svg {
   // A line of text at the left edge of the chart, or `dx` pixels from it.
   void label(double y, std::string_view content, std::string_view css = {}, double dx = 0);
 
-  // A bar with a caption, which is cut off where the bar ends.
-  void band(double x, double y, double width, std::string_view caption, std::string_view css, std::string_view hint);
+  // Marks the end of a line that would go on in that direction.
+  void arrowhead(double x, double y, Direction direction, std::string_view css);
+
+  // A bar with the longest caption that fits into it.
+  void band(double x, double y, double width, const Captions& captions, std::string_view css, std::string_view hint);
 
   // The drawing as an element of a page.
   std::string element() const;

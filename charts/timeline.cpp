@@ -171,7 +171,7 @@ class TimelineDrawer {
                               : field_at(*run.json, "lies").contains(id)
                                   ? "bad"
                                   : fmt::format("r{:.0f}", std::fmod(number_at(view, "leader"), 7));
-      band.spans.push_back({from, x_of(number_at(*run.json, "duration_ms")), css, id.empty() ? "" : words, words});
+      band.spans.push_back({from, x_of(number_at(*run.json, "duration_ms")), css, id.empty() ? "" : words, words, id});
     }
     return band;
   }
