@@ -66,6 +66,7 @@ class InChromium(MainPath, unittest.TestCase):
     def link(self, **fields):
         return f"{self.lab.url}#{urllib.parse.urlencode(fields)}"
 
+    @full_tier
     def test_each_quick_click_on_undo_counts_and_a_field_keeps_its_own_undo(self):
         start, one, _ = self.crash(2, 3)
         self.browser.run("undo.click(); undo.click(); undo.click()")
@@ -132,6 +133,7 @@ class InChromium(MainPath, unittest.TestCase):
         self.page.choose("normal-slot")
         self.assertEqual((self.page.file(), self.page.stars()), (won, 1))
 
+    @full_tier
     def test_a_link_with_a_mistake_says_so_and_its_file_can_be_corrected(self):
         _, file = self.crash(2)
         Page(self.browser, self.link(exercise="comit-phase"))
@@ -148,6 +150,7 @@ class InChromium(MainPath, unittest.TestCase):
         page.click("#repair-play")
         self.assertEqual((page.file(), self.browser.text("#problem, dialog[open]")), (file, ""))
 
+    @full_tier
     def test_only_the_rules_of_the_engine_can_be_removed_and_each_says_what_it_is(self):
         mutants = json.loads(run_program("scenario", "mutants", "--json").stdout)["mutants"]
         offered = "return [...mutant.options].slice(1).map((one) => [one.value, one.text])"

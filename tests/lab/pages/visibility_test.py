@@ -92,6 +92,7 @@ class Pages(Looking, unittest.TestCase):
         for lesson in LESSONS if IS_FULL_TIER else ["prepare-phase"]:
             self.look_at_win(page, lesson)
 
+    @full_tier
     def test_a_finger_can_hit_the_buttons_of_the_lab(self):
         self.browser.look(*PHONE)
         Page(self.browser, self.lab.url).click("#own [data-replica='1']")
@@ -132,7 +133,7 @@ class Pages(Looking, unittest.TestCase):
         return report
 
     def test_the_report_of_the_benchmark_marks_each_interval_that_it_cuts_off(self):
-        for vary, marks in (("", 1), ("load", 2)):
+        for vary, marks in (("", 1), ("load", 4)):  # a bar's end; both ends in two plots
             result = {**results_test.result(), "vary": vary}
             self.browser.open(self.export(result, "bench.html").as_uri())
             self.assertEqual(self.browser.texts(".chart .cut"), [])
@@ -154,6 +155,7 @@ class Pages(Looking, unittest.TestCase):
             report.unlink()
 
 
+@full_tier
 class Dashboard(Looking, BrowserTest):
     def look_at_each_tab(self, what):
         for _ in self.each_screen():
@@ -168,7 +170,6 @@ class Dashboard(Looking, BrowserTest):
         self.see("h1", "Replica 0 lied")
         self.look_at_each_tab("a recording")
 
-    @full_tier
     def test_an_idle_group_and_its_axis(self):
         self.cluster.launch("--fault-injection")
         self.start_dashboard()
