@@ -386,6 +386,8 @@ async function showVerdict(file) {
     );
   } catch (error) {
     if (error instanceof Refusal) show("The receipt is refused", "refused", [error.message]);
+    else if (["NotFoundError", "NotReadableError"].includes(error.name))
+      show("This file cannot be read", "refused", ["Choose it again."]);
     else
       show("This browser cannot check it", "refused", [
         "It needs Ed25519 signatures; try a newer browser.",
@@ -398,6 +400,13 @@ async function showVerdict(file) {
 let checks = Promise.resolve();
 chooser.addEventListener("change", () => {
   const [file] = chooser.files;
-  checks = checks.then(() => verdict.replaceChildren()).then(() => file && showVerdict(file));
+  if (!file) return;
+  chooser.value = ""; // or the browser would report no change when the same file is chosen again
+  checks = checks.then(() => {
+    document.getElementById("checked").textContent = `Checked file: ${file.name}`;
+    verdict.className = "";
+    verdict.replaceChildren();
+    return showVerdict(file);
+  });
 });
 document.getElementById("group").textContent = TRUST.configurations[0].name;

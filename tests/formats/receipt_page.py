@@ -19,6 +19,11 @@ SCRIPT = """
     })();"""
 
 
+def choose_file(browser, path):
+    (chooser,) = browser.call("/element", {"using": "css selector", "value": "#file"}).values()
+    browser.call(f"/element/{chooser}/value", {"text": str(path)})
+
+
 def verdicts_of_page(browser, files):
     """Returns the text that the open page shows for each of `files`, a list of bytes."""
     browser.call("/timeouts", {"script": None})

@@ -5,6 +5,7 @@ line.
 import os
 import pathlib
 
+from formats.receipt_page import choose_file
 from gateway.dashboard.case import BrowserTest
 from rig import DEFAULT_TIMERS, LONG_TIMERS, Gateway, full_tier, wait_until
 from rig.browser import ENTER, TAB
@@ -247,6 +248,5 @@ class Live(BrowserTest):
                 *words.split(),
                 expect=None,
             )
-            (chooser,) = self.browser.call("/element", {"using": "css selector", "value": "#file"}).values()
-            self.browser.call(f"/element/{chooser}/value", {"text": str(self.cluster.tmp / f"receipt-{number}")})
+            choose_file(self.browser, self.cluster.tmp / f"receipt-{number}")
             self.see("#verdict", f"{pattern}.*at slot {number + 3},")
