@@ -42,7 +42,6 @@ export const primaryOf = ({ members, first }, view) =>
 export const colourOf = (replica, isConvicted) => `--own: var(${isConvicted ? "--bad" : `--r${replica % 7}`})`;
 export const number = (value) => Math.round(value).toLocaleString("en");
 export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;
-export const liesInWords = (lies) => (lies > 0 ? `It has lied ${counted(lies, "time")}.` : "It has not lied yet.");
 export const listed = (items) => new Intl.ListFormat("en-GB").format(items.map(String));
 export const replicas = (ids) => `replica${ids.length === 1 ? "" : "s"} ${listed([...ids].sort((a, b) => a - b))}`;
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);

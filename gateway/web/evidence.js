@@ -1,19 +1,8 @@
 // The dashboard's evidence panel: shows what a convicted replica signed, and how the group dealt with it.
-import { diagramOf } from "dashboard/diagram_rows.js";
-import {
-  byId,
-  capital,
-  clock,
-  counted,
-  html,
-  liesInWords,
-  replicas,
-  sentence,
-  shortened,
-  show,
-  uncapital,
-} from "dashboard/dom.js";
+import { byId, capital, clock, counted, html, replicas, sentence, shortened, show, uncapital } from "dashboard/dom.js";
 import { ENGINES } from "dashboard/engines.js";
+import { doubleSaleInWords, drawFork } from "dashboard/fork.js";
+import { deedsInWords, nameOf, playInWords } from "dashboard/strategies.js";
 import { batchStyle } from "dashboard/traffic.js";
 
 const WHY = {
@@ -29,17 +18,6 @@ const CHECKED = {
 };
 const paragraph = (...parts) => html("p", {}, ...parts);
 
-// Finds the batch behind a signed digest, in the reports of the replicas that received it.
-function heardOf(model, lie, statement) {
-  const isIt = (heard) => heard.digest === statement.digest.slice(0, 12);
-  const receivers = [...model.reporters.values()].filter(
-    (reporter) => reporter.id !== lie.accused && reporter.heard.some(isIt),
-  );
-  const contents = receivers.map((reporter) => reporter.heard.find(isIt)),
-    agree = new Set(contents.map((c) => c.what.join())).size === 1;
-  return { ids: receivers.map((reporter) => reporter.id), content: agree ? contents[0] : undefined };
-}
-
 // A main sentence about a batch and a second one, chosen so that they show how it differs from the `other`.
 function wordsOf(batch, other = batch) {
   const { what, commands, stamp_us: stamp } = batch,
@@ -53,8 +31,10 @@ function wordsOf(batch, other = batch) {
   return [what[0], size];
 }
 
-function statementCard({ kind, digest, checked }, batch, { ids, content }, other) {
-  const [said, detail] = (content ? wordsOf(content, other?.content) : []).map(
+// `batch` is what the statement names, and `other` is what the contradicting one names. Either may be unknown.
+function statementCard({ kind, digest, checked }, batch, other) {
+  const ids = batch?.heardBy ?? [];
+  const [said, detail] = (batch?.asked ? wordsOf(batch.asked, other?.asked) : []).map(
     (words) => words && sentence(shortened(words, 160)),
   );
   return html(
@@ -72,14 +52,12 @@ function statementCard({ kind, digest, checked }, batch, { ids, content }, other
 
 function drawLie(model, lie) {
   const { statements, areInConflict } = lie.event.proof,
-    last = statements.at(-1),
-    topic = model.topicOf(lie);
-  const batches = topic ? diagramOf(model.log, topic, model.group).batches : new Map(),
-    heard = statements.map((one) => heardOf(model, lie, one));
-  const cards = statements
-    .map((one, at) => ({ at, batch: batches.get(one.digest.slice(0, 12)) }))
-    .sort((a, b) => a.batch?.at - b.batch?.at)
-    .map(({ at, batch }) => statementCard(statements[at], batch, heard[at], heard[1 - at]));
+    last = statements.at(-1);
+  const batches = model.factsOf(lie)?.batches ?? new Map(),
+    named = statements.map(({ digest }) => batches.get(digest.slice(0, 12)));
+  const cards = [...statements.keys()]
+    .sort((a, b) => named[a]?.at - named[b]?.at)
+    .map((at) => statementCard(statements[at], named[at], named[1 - at]));
   const slotOrView =
     (last.kind.includes("view") ? `view ${last.view}` : `slot ${last.slot}`) +
     (lie.group === model.group ? "" : ` of configuration ${lie.group.configuration}`);
@@ -105,7 +83,7 @@ function drawLie(model, lie) {
           `“breakwater audit” writes the whole proof.`,
       ),
     decided.length === 1 &&
-      !model.diagramContext.isBroken &&
+      !model.isBroken &&
       html(
         "p",
         { id: "outcome" },
@@ -115,6 +93,7 @@ function drawLie(model, lie) {
           .map((words) => sentence(shortened(words, 160)))
           .join(" "),
       ),
+    model.fork && paragraph(html("b", {}, doubleSaleInWords(model.fork))),
   ];
 }
 
@@ -124,7 +103,7 @@ function withoutProof(model, strategies) {
         `${model.engine.title} cannot convict a liar.`,
         "Its replicas sign nothing, and believe whatever the leader says.",
       ]
-    : model.convicted.length > 0
+    : model.blamed.length > 0
       ? ["The replicas report a lie.", "This page has not seen their proof. “breakwater audit” writes it to a file."]
       : model.isForked
         ? [
@@ -137,18 +116,21 @@ function withoutProof(model, strategies) {
               "If a replica signs two that contradict each other, both appear here.",
           ];
   const told = model.withStrategy.map((id) => {
-    const { strategy, lies } = model.reporter(id).status,
-      known = strategies?.find(({ name }) => name === strategy.split(":")[0]);
+    const { status } = model.reporter(id),
+      known = strategies?.find(({ name }) => name === nameOf(status.strategy));
     return paragraph(
-      html("b", {}, `Replica ${id} was told to play “${shortened(strategy, 80)}”. `),
+      html("b", {}, `Replica ${id} ${playInWords(status.strategy)} `),
       known && `It ${known.summary}. `,
-      liesInWords(lies),
+      deedsInWords(status, model.standingOf(id)),
     );
   });
   const hint =
     told.length > 0
-      ? model.engine.signs && "Not every fault leaves a proof, and some strategies act only while their replica leads."
+      ? model.engine.signs &&
+        model.toldToLie.length > 0 &&
+        "Not every fault leaves a proof, and some strategies act only while their replica leads."
       : strategies?.some((one) => one.name === "equivocate" && one.engines.includes(model.engine.name)) &&
+        !model.isBroken &&
         model.convicted.length === 0 &&
         "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, " +
           "and the liar tells each side that another buyer came first.";
@@ -157,7 +139,7 @@ function withoutProof(model, strategies) {
 
 function contrastOf({ contrast, engine, withStrategy, members }) {
   const isPlayed = members.some(
-    ({ id, status }) => withStrategy.includes(id) && status.strategy.split(":")[0] === contrast?.strategy,
+    ({ id, status }) => withStrategy.includes(id) && nameOf(status.strategy) === contrast?.strategy,
   );
   if (!isPlayed || contrast.state === "failed") return "";
   const other = ENGINES.find((one) => one !== engine),
@@ -174,9 +156,11 @@ let selectedReplica = null;
 
 // It shows one lie at a time. `strategies` are known only with fault injection. `replay` gets the lie's topic.
 export function drawEvidence(model, strategies, replay) {
-  const lies = model.convictions,
-    lie = lies.find(({ accused }) => String(accused) === selectedReplica) ?? lies.at(-1),
-    topic = lie && model.topicOf(lie);
+  // Beside a broken agreement, the proof of an older lie would read as its cause.
+  const lies = model.convictions.filter(({ group }) => !model.isBroken || group === model.group),
+    lie = lies.find(({ accused }) => String(accused) === selectedReplica) ?? lies.at(-1);
+  const fork = !model.engine.signs && model.fork,
+    topic = lie ? model.topicOf(lie) : fork && model.topicOfFork;
   show(
     byId("convicted-replicas"),
     lies.length > 1 &&
@@ -187,6 +171,7 @@ export function drawEvidence(model, strategies, replay) {
     drawEvidence(model, strategies, replay);
   };
   Object.assign(byId("replay"), { hidden: !topic, onclick: () => replay(topic) });
-  show(byId("evidence"), lie ? drawLie(model, lie) : withoutProof(model, strategies));
+  if (lie) show(byId("evidence"), drawLie(model, lie));
+  else show(byId("evidence"), fork ? drawFork(model.log, fork, model.engine) : withoutProof(model, strategies));
   show(byId("contrast"), contrastOf(model));
 }

@@ -4,6 +4,7 @@ import { drawCharts } from "dashboard/charts.js";
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
 import { byId, clock, html, show } from "dashboard/dom.js";
 import { drawEvidence } from "dashboard/evidence.js";
+import { salesInWords } from "dashboard/fork.js";
 import { Network } from "dashboard/network.js";
 import { drawReplicas } from "dashboard/replicas.js";
 import { drawSuites } from "dashboard/suites.js";
@@ -28,8 +29,7 @@ const time = (ms) => (settings.live ? clock(ms) : `${((ms - timeline.model.begun
 let isRunning = settings.live,
   isLost = false,
   isRefused = false,
-  isBusy = false,
-  gatewayTime = 0,
+  gateway = { isBusy: false, time: 0, askedAt: 0 }, // its latest answer
   player = null,
   updateControls = null,
   lastNews = null,
@@ -41,7 +41,10 @@ const TABS = {
     network.draw(model, isRunning);
     drawEvidence(model, settings.strategies, (topic) => network.play(topic));
   },
-  Messages: (model) => (byId("no-messages").hidden = drawDiagram(model.diagramContext)),
+  Messages(model) {
+    byId("no-messages").hidden = drawDiagram(model.diagramContext);
+    show(byId("double-sale"), model.fork && salesInWords(model.fork));
+  },
   Status: drawReplicas,
   Suites: drawSuites,
   Speed: drawCharts,
@@ -60,7 +63,7 @@ function selectTab(name) {
 function staleWarning() {
   if (!settings.live || !isRunning) return "";
   if (isLost) return "The gateway does not answer. The group may still work.";
-  return gatewayTime - timeline.model.askedAt > FRESH_MS ? "The gateway has no fresh news of the replicas yet." : "";
+  return gateway.time - timeline.model.askedAt > FRESH_MS ? "The gateway has no fresh news of the replicas yet." : "";
 }
 
 function draw() {
@@ -84,7 +87,7 @@ function draw() {
   Object.assign(byId("moment"), { max: timeline.events.length, value: timeline.shown });
   byId("moment").setAttribute("aria-valuetext", time(model.t));
   byId("link").href = addressWith({ at: timeline.moment });
-  updateControls?.(timeline.present, isBusy);
+  updateControls?.(timeline.present, gateway);
 }
 
 function pauseAnd(move) {
@@ -139,6 +142,7 @@ function askForToken() {
 
 // Returns how many bytes came.
 async function ask() {
+  const askedAt = performance.now();
   const answer = await fetch(`dashboard/events?after=${timeline.last}`, {
     headers: token ? { Authorization: `Bearer ${token}` } : {}, // without one, a proxy may add it
     signal: AbortSignal.timeout(TIMEOUT_MS),
@@ -149,8 +153,8 @@ async function ask() {
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;
   isLost = lines === null;
-  isBusy = answer?.headers.get("Breakwater-Busy") === "true";
-  gatewayTime = Number(answer?.headers.get("Breakwater-Time"));
+  const header = (name) => answer?.headers.get(`Breakwater-${name}`);
+  gateway = { isBusy: header("Busy") === "true", time: Number(header("Time") ?? 0), askedAt };
   await timeline.add(lines ?? "");
   return lines?.length ?? 0;
 }

@@ -1,12 +1,14 @@
 // The dashboard's model of the group: what the events say up to one moment. Each replica's reports are kept apart, so a
 // Byzantine replica can spoil only its own.
+import { Sales } from "dashboard/account_sales.js";
 import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { keyOf, MessageLog, VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
+import { isLying } from "dashboard/strategies.js";
 
 const MAX_NEWS = 100,
   MAX_POINTS = 900,
-  MAX_HEARD = 64;
+  MAX_VOYAGES = 64;
 const WORKING = ["primary", "backup", "leader", "follower"];
 
 function keepLast(items, max) {
@@ -34,7 +36,7 @@ export class Model {
       lies: new Map(),
       points: new Map(),
       news: [],
-      log: new MessageLog(isLive),
+      logs: new Map(), // by configuration
     });
   }
 
@@ -42,11 +44,18 @@ export class Model {
     this.begun ??= event.t;
     this.t = Math.max(this.t, event.t);
     this[`on_${event.type}`]?.(event, "replica" in event ? this.reporter(event.replica) : null);
-    if (event.type !== "convicted" || this.isProvenIn(this.group, event.accused)) this.log.add(event);
+    if (!this.group) return;
+    // A replica may report a slot after its configuration has ended.
+    const group = event.slot > 0 ? [...this.groups.values()].findLast(({ base }) => base < event.slot) : this.group;
+    if (group && (event.type !== "convicted" || this.isProvenIn(group, event.accused))) this.logOf(group).add(event);
+  }
+  logOf(group) {
+    if (!this.logs.has(group)) this.logs.set(group, new MessageLog(this.isLive));
+    return this.logs.get(group);
   }
   reporter(id) {
     if (!this.reporters.has(id))
-      this.reporters.set(id, { id, status: null, isDown: false, inventories: new Map(), heard: [] });
+      this.reporters.set(id, { id, status: null, isDown: false, reportedAt: 0, inventories: new Map() });
     return this.reporters.get(id);
   }
   addNews(event, text) {
@@ -59,6 +68,9 @@ export class Model {
 
   get engine() {
     return engineOf(this.group);
+  }
+  get log() {
+    return this.logOf(this.group);
   }
   get members() {
     return this.group.members.map((id) => this.reporter(id));
@@ -74,19 +86,27 @@ export class Model {
     const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
   }
+  haveAllReportedAfter(t) {
+    return this.members.every(({ reportedAt }) => reportedAt > t);
+  }
+  get view() {
+    return this.believed("view");
+  }
   get leader() {
-    const { quorum } = this.group,
-      view = this.believed("view");
+    const { group, view } = this;
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
     if (this.engine.electsLeader)
       return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
-    return working.length >= quorum ? primaryOf(this.group, view) : null;
+    return working.length >= group.quorum ? primaryOf(group, view) : null;
   }
   roleOf({ status, isDown }) {
     return isDown ? "down" : shortened(status?.role ?? "no report", 30);
   }
   get withStrategy() {
     return this.up.filter(({ status }) => status.strategy).map(({ id }) => id);
+  }
+  get toldToLie() {
+    return this.up.filter(({ status }) => isLying(status.strategy)).map(({ id }) => id);
   }
   // The replicas that are up and have an uncut link to this one, and the replica itself.
   peersOf(a) {
@@ -100,6 +120,14 @@ export class Model {
   }
   get isForked() {
     return this.verdict?.verdict === "forked";
+  }
+  // A Byzantine replica can claim that it decided something else, so only a verdict shows that agreement broke.
+  get isBroken() {
+    return this.isForked || this.audit?.verdict === "violated";
+  }
+  // Where the logs differ, as far as the events tell.
+  get fork() {
+    return this.isBroken ? this.sales.fork : undefined;
   }
   isProvenIn(group, id) {
     return Boolean(this.lies.get(`${group?.name} ${id}`)?.isBelieved);
@@ -121,6 +149,18 @@ export class Model {
   get liars() {
     return this.group.members.filter((id) => this.isConvicted(id) || this.verdict?.liars?.includes(id));
   }
+  standingOf(id) {
+    const liesIn = ({ liars, falseVoters }) => liars.includes(id) || falseVoters.includes(id);
+    const hasLied = this.isConvicted(id) || this.log.topics.keys().some((key) => liesIn(this.log.factsOf(key)));
+    return { hasLied, isLiar: this.liars.includes(id) };
+  }
+  // The convicted members. Beside a broken agreement, the conviction for an older lie would read as its cause.
+  get blamed() {
+    if (!this.isBroken) return this.convicted;
+    if (!this.engine.signs) return [];
+    const isOld = (id) => this.convictions.some(({ accused, group }) => accused === id && group !== this.group);
+    return this.convicted.filter((id) => !isOld(id) || this.audit?.accused.includes(id));
+  }
   // The latest lie of each convicted member, if the page has its proof. A desk's key gets no proofs.
   get convictions() {
     const lies = [...this.lies.values()]
@@ -135,16 +175,23 @@ export class Model {
     const topic = group === this.group && this.log.topics.get(keyOf(event.slot, event.view));
     return topic && this.log.factsOf(topic.key).reporters > 0 ? topic : null;
   }
-  // A Byzantine replica can claim that it decided something else, so only a verdict shows that agreement broke.
+  get topicOfFork() {
+    return this.fork && this.log.topics.get(keyOf(this.fork.slot, 0));
+  }
+  // The facts of a lie's slot or view change, even if its configuration has ended.
+  factsOf({ group, event }) {
+    const key = keyOf(event.slot, event.view);
+    return this.logOf(group).topics.has(key) ? this.logOf(group).factsOf(key) : undefined;
+  }
   get diagramContext() {
-    const guilty = this.convicted;
+    const guilty = this.blamed;
     return {
       log: this.log,
       group: this.group,
       witnesses: this.isLive ? this.witnesses : 1,
       guilty,
       byzantine: guilty,
-      isBroken: this.isForked || this.audit?.verdict === "violated",
+      isBroken: this.isBroken,
     };
   }
 
@@ -159,21 +206,23 @@ export class Model {
         event,
         `Configuration ${event.configuration} begins, in which ${replicas(event.members)} run ${this.engine.title}.`,
       );
-    this.log = new MessageLog(this.isLive); // views count from 0 again
-    this.newsView = 0;
+    this.sales = new Sales(this.log);
+    this.newsView = 0; // views count from 0 again
     for (const { status, id } of this.reporters.values())
       if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
     // Forget unproven accusations: a new configuration may have other Byzantine replicas.
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);
+    const needed = [this.group, ...[...this.lies.values()].map(({ group }) => group)];
+    for (const group of this.logs.keys()) if (!needed.includes(group)) this.logs.delete(group);
   }
   on_status(event, reporter) {
     if (reporter.isDown) this.addNews(event, `Replica ${reporter.id} is back.`);
     reporter.isDown = false;
-    this.askedAt = event.t;
+    this.askedAt = reporter.reportedAt = event.t;
     reporter.status = event;
     if (!this.group) return;
     this.measure(event, reporter);
-    const view = this.believed("view");
+    const { view } = this;
     if (view <= this.newsView || this.leader === null) return;
     this.newsView = view;
     this.addNews(event, `Replica ${this.leader} leads now, in ${this.engine.viewWord} ${view}.`);
@@ -181,7 +230,7 @@ export class Model {
   on_down(event, reporter) {
     if (!reporter.isDown) this.addNews(event, `Replica ${reporter.id} is down.`);
     reporter.isDown = true;
-    this.askedAt = event.t;
+    this.askedAt = reporter.reportedAt = event.t;
   }
   measure(event, reporter) {
     const window = this.isLive ? 1000 : 250,
@@ -215,9 +264,9 @@ export class Model {
     );
   }
 
-  // A live replica sends all its suites. A recording adds each class, and then each booking.
+  // A live replica sends all suites of one voyage. A recording adds each class, and then each booking.
   on_suites(event, reporter) {
-    if (this.isLive) reporter.inventories.clear();
+    if (this.isLive) reporter.inventories.delete(event.voyage);
     const inventory = reporter.inventories.get(event.voyage) ?? {
       voyage: event.voyage,
       reporter: reporter.id,
@@ -228,20 +277,17 @@ export class Model {
       inventory.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 });
     }
     inventory.more += event.more;
-    reporter.inventories.set(event.voyage, Object.assign(inventory, { n: event.n }));
-    reporter.inventory = inventory;
+    reporter.inventories.set(event.voyage, Object.assign(inventory, { n: event.n, slot: event.slot }));
+    if (this.isLive) keepLast(reporter.inventories, MAX_VOYAGES);
   }
   on_booked(event, reporter) {
+    if (event.slot > this.group?.base) this.sales.add(event);
     const inventory = reporter.inventories.get(event.voyage);
     if (this.isLive || !inventory?.suites.has(event.suite)) return;
     inventory.suites.set(event.suite, { booking: event.state === "free" ? "" : event.booking, until: event.until });
-    reporter.inventory = inventory;
+    inventory.n = event.n;
   }
 
-  on_heard(event, reporter) {
-    reporter.heard.push(event);
-    keepLast(reporter.heard, MAX_HEARD);
-  }
   // One replica's report convicts nobody: it takes a proof that this browser has checked, or enough witnesses. The
   // accused does not get to choose the evidence against itself.
   on_convicted(event, reporter) {

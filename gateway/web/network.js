@@ -1,19 +1,21 @@
 // Draws the replicas as a network. A slot takes milliseconds, so its messages are replayed slowly, phase by phase.
-import { diagramOf, isFalse } from "dashboard/diagram_rows.js";
+import { isFalse } from "dashboard/account_events.js";
+import { diagramOf } from "dashboard/diagram_rows.js";
 import { byId, capital, counted, html, number, replicas, shortened, show, svg } from "dashboard/dom.js";
+import { orderInWords } from "dashboard/strategies.js";
 import { classOfNetwork, messageDot, PHASES, positionsOf } from "dashboard/traffic.js";
 
 const PHASE_MS = 1100,
   LIE_PHASE_MS = 2200,
   MAX_PHASES = 12;
-const REPORTED_AFTER_MS = 600; // by then, the gateway has polled each replica
 
 function replicaBox(model, member, [x, y]) {
   const { id, status, isDown } = member,
-    isConvicted = model.isConvicted(id);
+    isConvicted = model.blamed.includes(id);
   const fault =
     (isConvicted && "convicted") ||
-    (!isDown && status?.strategy && "told to lie") ||
+    (model.isConvicted(id) && model.leader !== id && "an earlier liar") ||
+    (!isDown && status?.strategy && orderInWords(status.strategy)) ||
     (model.liars.includes(id) && "distrusted") ||
     (!isDown && model.cutOff.includes(id) && "cut off");
   const looks = ["replica", isConvicted && "byzantine", isDown && "down", model.leader === id && !isDown && "leads"]
@@ -98,7 +100,7 @@ export class Network {
     this.timer = clearTimeout(this.timer);
   }
 
-  // More happens than can be shown, so this picks a proven lie, else the newest view change, else the newest slot.
+  // More happens than can be shown. It picks a proven lie or a fork, else the newest view change, else the newest slot.
   playNext() {
     const { model } = this,
       { log, witnesses } = model.diagramContext,
@@ -108,9 +110,10 @@ export class Network {
       .sort((a, b) => begun(a) - begun(b));
     if (!this.isRunning) return this.showPhase(topics.at(-1), phasesOf(model, topics.at(-1)).at(-1), 0);
     const ready = topics.filter(
-      (topic) => !this.played.has(topic.key) && (!model.isLive || model.t - begun(topic) >= REPORTED_AFTER_MS),
+      (topic) => !this.played.has(topic.key) && (!model.isLive || model.haveAllReportedAfter(begun(topic))),
     );
-    const lie = model.convictions.map((one) => model.topicOf(one)).find((topic) => ready.includes(topic));
+    const lies = [...model.convictions.map((one) => model.topicOf(one)), model.topicOfFork],
+      lie = lies.find((topic) => ready.includes(topic));
     const fresh = ready.filter((topic) => begun(topic) > this.playedUntil),
       isWellKnown = ({ key }) => log.factsOf(key).reporters >= model.group.quorum;
     const topic = lie ?? fresh.findLast(({ slot }) => slot === 0) ?? fresh.findLast(isWellKnown) ?? fresh.at(-1);

@@ -1,12 +1,13 @@
 // The dashboard's table of what each replica reports, and the findings behind the group's verdict.
-import { byId, counted, html, liesInWords, number, replicas, sentence, shortened, show } from "dashboard/dom.js";
+import { byId, counted, html, number, replicas, sentence, shortened, show } from "dashboard/dom.js";
+import { deedsInWords, playInWords } from "dashboard/strategies.js";
 
-function notesOf(model, { status, isDown }) {
+function notesOf(model, { id, status, isDown }) {
   if (isDown || !status) return "";
   const peers = (ids) => model.group.members.filter((member) => ids.includes(member));
   return [
-    status.strategy && `It was told to play “${shortened(status.strategy, 80)}”.`,
-    (status.strategy || status.lies > 0) && liesInWords(status.lies),
+    status.strategy && `It ${playInWords(status.strategy)}`,
+    (status.strategy || status.lies > 0) && deedsInWords(status, model.standingOf(id)),
     peers(status.cut).length > 0 && `It is cut off from ${replicas(peers(status.cut))}.`,
     peers(status.slow).length > 0 && `It has slow links to ${replicas(peers(status.slow))}.`,
     status.waits_for &&

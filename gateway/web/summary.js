@@ -3,8 +3,17 @@ import { byId, capital, counted, number, primaryOf, replicas, sentence, show } f
 
 const LOOKS = { healthy: "good", safe: "good", degraded: "warn", cannot_tell: "warn" };
 
+// Without signatures, only the replicas' own reports tell who caused a fork.
+function aboutUnsignedFork(model) {
+  const topic = model.topicOfFork,
+    liars = topic ? model.log.factsOf(topic.key).liars : [];
+  if (liars.length === 0) return "";
+  return `${capital(replicas(liars))} lied, but cannot be convicted.`;
+}
+
 function aboutLies(model) {
-  const { convicted, convictions, leader } = model,
+  if (model.isBroken && !model.engine.signs) return aboutUnsignedFork(model);
+  const { blamed: convicted, convictions, leader } = model,
     who = replicas(convicted);
   if (convicted.length === 0) return "";
   if (convictions.some(({ isSure, event }) => !isSure && !event.proof.areInConflict))
@@ -111,7 +120,8 @@ export function drawSummary(model, staleWarning) {
     byId("headline"),
     staleWarning || trouble.join(" ") || `All ${members.length} replicas are up, and replica ${model.leader} leads.`,
   );
-  const now = staleWarning ? [] : [model.verdict?.summary, finding, !isViolated && aboutSales(model)];
+  const isOutdated = isViolated && !model.isForked; // the verdict does not know yet what the audit has found
+  const now = staleWarning ? [] : [!isOutdated && model.verdict?.summary, finding, !isViolated && aboutSales(model)];
   const crashes = members.length - quorum;
   const limit = model.engine.signs
     ? `${counted(faults, "liar")}${crashes > faults ? ` or ${crashes} crashes` : ""}`

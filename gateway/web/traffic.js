@@ -1,5 +1,5 @@
 // What the dashboard and the lab need to draw messages that move between replicas. The styles are in traffic.css.
-import { isFalse } from "dashboard/diagram_rows.js";
+import { isFalse } from "dashboard/account_events.js";
 import { html } from "dashboard/dom.js";
 
 // What the senders do in each phase, as a verb and the rest of the sentence.

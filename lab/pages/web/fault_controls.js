@@ -1,8 +1,8 @@
 // The dashboard's buttons that inject faults into the real group. They exist only with fault injection.
 import { byId, capital, counted, html, replicas, sentence, show } from "dashboard/dom.js";
 import { nextEngineOf } from "dashboard/engines.js";
+import { isLying } from "dashboard/strategies.js";
 
-const REPORTED_AFTER_MS = 2000; // the time until the replicas' status shows an action's effect
 const HARMFUL = ["lie", "stop", "cut", "replace"],
   UNDONE_BY = { stop: "restart", cut: "heal" };
 
@@ -13,20 +13,21 @@ function warningOf(model, requests) {
   if (![...HARMFUL, "remove", "engine"].includes(action)) return "";
   const engine = action === "engine" ? nextEngineOf(model.group) : model.engine,
     members = model.members.filter(({ id }) => !targets("remove").includes(id));
+  const isLie = (request) => request.action === "lie" && isLying(request.strategy);
   const byzantine = members.filter(
-    ({ id }) => model.withStrategy.includes(id) || model.liars.includes(id) || targets("lie").includes(id),
+    ({ id }) =>
+      [...model.toldToLie, ...model.liars].includes(id) || requests.some((one) => isLie(one) && one.replica === id),
   );
-  if (!engine.signs && byzantine.length > 0 && ["lie", "engine"].includes(action)) {
+  if (!engine.signs && byzantine.length > 0 && (action === "engine" || isLie(requests.at(-1)))) {
     const liars = capital(replicas(byzantine.map(({ id }) => id)));
     return (
       `${engine.title} survives crashes, but no liar. ` +
       `${liars} could sell a suite twice, and no reset can undo that.`
     );
   }
+  const harmed = [...model.withStrategy, ...model.cutOff, ...targets(...HARMFUL)];
   const faulty = members
-    .filter(
-      (one) => byzantine.includes(one) || one.isDown || [...model.cutOff, ...targets(...HARMFUL)].includes(one.id),
-    )
+    .filter((one) => byzantine.includes(one) || one.isDown || harmed.includes(one.id))
     .map(({ id }) => id);
   const size = Math.max(engine.minReplicas, members.length),
     { faults: limit, quorum } = engine.sizes[size];
@@ -40,37 +41,39 @@ function warningOf(model, requests) {
   );
 }
 
-// `say` gets one sentence about each request. Returns a function that takes the latest model, and whether the gateway
-// still works on a request.
+// `say` gets one sentence about each request. Returns a function that takes the latest model, and the gateway's latest
+// answer: whether it `isBusy` with a request, its `time`, and when this page had asked (`askedAt`).
 export function makeFaultControls({ strategies, token }, say) {
   const target = byId("target"),
     strategy = byId("strategy"),
     option = byId("option");
   let model = null,
-    underWay = [],
-    busyAt = 0,
+    underWay = [], // the requests whose effect the replicas have not reported yet
     unconfirmed = null;
-  let isChosen = false; // until the user chooses, the target follows the leader
+  // Unless one of these is set, the target follows the replica that can tell the chosen lie.
+  let isChosen = false, // the user has chosen it, under this engine
+    isActedOn = false; // a button has acted on it, so the next one means the same replica
 
   const send = async (request) => {
-    if (request.action === "reset") [underWay, isChosen] = [[], false];
-    if (["lie", "stop", "cut", "slow"].includes(request.action)) isChosen = true; // the next button means that replica
+    if (request.action === "reset") [underWay, isChosen, isActedOn] = [[], false, false];
+    if (["lie", "stop", "cut", "slow"].includes(request.action)) isActedOn = true;
     const isUndone = ({ action, replica }) =>
       request.action === UNDONE_BY[action] && (action !== "stop" || replica === request.replica);
-    underWay = [...underWay.filter((one) => !isUndone(one)), request];
-    busyAt = Date.now();
+    const pending = { ...request, answeredAt: Infinity, doneAt: Infinity };
+    underWay = [...underWay.filter((one) => !isUndone(one)), pending];
     document.body.classList.add("busy");
     say("");
     try {
       const answer = await fetch("dashboard/play", {
         method: "POST",
         body: JSON.stringify(request),
-        headers: { Authorization: `Bearer ${token}` },
+        headers: token ? { Authorization: `Bearer ${token}` } : {},
       });
       if (!answer.ok) say(`The gateway refused that. ${sentence((await answer.json()).detail)}`);
     } catch {
       say("The gateway did not answer, so that may or may not happen.");
     }
+    pending.answeredAt = performance.now();
   };
   const press = (action) => {
     const request = {
@@ -84,14 +87,15 @@ export function makeFaultControls({ strategies, token }, say) {
     show(byId("warning-text"), warning);
     byId("warning").showModal();
   };
-  const explainStrategy = () => {
+  const aim = () => {
     const chosen = strategies.find(({ name }) => name === strategy.value);
+    if (!isChosen && !isActedOn && model.leader !== null) target.value = model.leader;
     strategy.hidden = byId("do-lie").hidden = !chosen;
     option.hidden = !chosen?.option;
     if (!chosen) return show(byId("strategy-line"), "This engine has no strategies.");
     if (option.placeholder !== chosen.option) option.value = "";
     option.placeholder = chosen.option;
-    show(byId("strategy-line"), `The liar ${chosen.summary}.`);
+    show(byId("strategy-line"), `The replica ${chosen.summary}.`);
   };
 
   for (const button of document.querySelectorAll("[id^=do-]"))
@@ -103,26 +107,35 @@ export function makeFaultControls({ strategies, token }, say) {
   byId("more").addEventListener("click", () =>
     byId("more").setAttribute("aria-expanded", !byId("rare").toggleAttribute("hidden")),
   );
-  target.addEventListener("change", () => (isChosen = true));
-  strategy.addEventListener("change", explainStrategy);
+  target.addEventListener("change", () => {
+    isChosen = true;
+    aim();
+  });
+  strategy.addEventListener("change", () => {
+    isActedOn = false;
+    aim();
+  });
 
-  return (latest, isBusy) => {
+  let group = null;
+  return (latest, { isBusy, time, askedAt }) => {
     model = latest;
-    document.body.classList.toggle("busy", isBusy);
-    if (isBusy) busyAt = Date.now();
-    if (Date.now() - busyAt > REPORTED_AFTER_MS) underWay = [];
+    if (model.engine.name !== group?.engine) isChosen = false;
+    if (model.group !== group) isActedOn = false;
+    group = model.group;
+    for (const one of underWay) if (!isBusy && askedAt > one.answeredAt) one.doneAt = Math.min(one.doneAt, time);
+    underWay = underWay.filter(({ doneAt }) => !model.haveAllReportedAfter(doneAt));
+    document.body.classList.toggle("busy", isBusy || underWay.some(({ doneAt }) => doneAt === Infinity));
     show(
       target,
       model.group.members.map((id) => html("option", { value: id }, `Replica ${id}`)),
     );
-    if (!isChosen && model.leader !== null) target.value = model.leader;
     show(
       strategy,
       strategies
         .filter((one) => one.engines.includes(model.engine.name))
         .map(({ name, summary }) => html("option", { value: name }, `${name}: ${summary}`)),
     );
-    explainStrategy();
+    aim();
     show(byId("do-engine"), `Use ${nextEngineOf(model.group).title}`);
   };
 }
