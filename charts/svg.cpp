@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <utility>
 
 #include "charts/figure.hpp"
@@ -23,7 +23,8 @@ constexpr std::pair<std::string_view, std::string_view> kXmlReplacements[] = {
 
 std::string escaped(std::string_view text) {
   auto valid = gateway::Json::parse(gateway::serialize(text)).get<std::string>();
-  for (const auto& [from, to] : kXmlReplacements) boost::replace_all(valid, from, to);
+  for (const auto& [from, to] : kXmlReplacements)
+    valid = valid | std::views::split(from) | std::views::join_with(to) | std::ranges::to<std::string>();
   return printable(std::move(valid));
 }
 
@@ -83,9 +84,10 @@ void Svg::band(double x, double y, double width, const Captions& captions, std::
   for (const std::string_view caption : {captions.full, captions.brief}) {
     if (caption.empty()) continue;
     const double from = kIndent + 0.9 * text_width(caption);  // its font is small
-    texts +=
-        fmt::format(R"(<text x="{}" y="13" style="--room: {:.2f}cqw; --from: {:.0f}px; --until: {:.0f}px">{}</text>)",
-                    kIndent, 100 * width, from, std::exchange(until, from), escaped(caption));
+    const std::string style =
+        fmt::format("--room: {:.2f}cqw; --from: {:.0f}px; --until: {:.0f}px", 100 * width, from, until);
+    texts += fmt::format(R"(<text x="{}" y="13" style="{}">{}</text>)", kIndent, style, escaped(caption));
+    until = from;
   }
   shapes_ += fmt::format(R"(<svg x="{:.2f}%" y="{:.1f}" width="{:.2f}%" height="{}" class="band {}"><title>{}</title>)"
                          R"(<rect width="100%" height="100%"/>{}</svg>)",
@@ -95,8 +97,8 @@ void Svg::band(double x, double y, double width, const Captions& captions, std::
 
 std::string Svg::element() const {
   return fmt::format(
-      R"(<figure class="chart-area" style="padding: 0 {}px 0 {}px"><svg class="chart" width="100%" height="{:.0f}" role="img" )"
-      R"(aria-label="{}">{}</svg></figure>)",
+      R"(<figure class="chart-area" style="padding: 0 {}px 0 {}px">)"
+      R"(<svg class="chart" width="100%" height="{:.0f}" role="img" aria-label="{}">{}</svg></figure>)",
       right_margin_, left_margin_, height_, escaped(title_), shapes_);
 }
 

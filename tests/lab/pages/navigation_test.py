@@ -7,9 +7,9 @@ import tomllib
 import unittest
 import urllib.parse
 
-from lab.pages.page import LESSON_FILES, Lab, Page
+from lab.pages.page import LESSON_FILES, Lab, LabTest, Page
 from rig import full_tier, needs, run_program
-from rig.browser import CONTROL, Browser
+from rig.browser import CONTROL
 from rig.firefox import Firefox
 from rig.refusal import expect_refusal
 
@@ -52,17 +52,7 @@ class MainPath:
         self.assertEqual(len(self.browser.texts("#undo:disabled")), 1)
 
 
-@needs("chromedriver")
-class InChromium(MainPath, unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.browser, cls.lab = cls.enterClassContext(Browser()), cls.enterClassContext(Lab())
-
-    def setUp(self):
-        self.browser.reset()
-        self.browser.forget(self.lab.url)
-        self.page = Page(self.browser, self.lab.url)
-
+class InChromium(MainPath, LabTest):
     def link(self, **fields):
         return f"{self.lab.url}#{urllib.parse.urlencode(fields)}"
 

@@ -3,8 +3,10 @@
 import json
 import subprocess
 import tomllib
+import unittest
 
-from rig import PROGRAM, ROOT, TIMEOUT_S, wait_until
+from rig import PROGRAM, ROOT, TIMEOUT_S, needs, wait_until
+from rig.browser import Browser
 
 LESSON_FILES = sorted((ROOT / "lab/scenario/lessons").glob("*.toml"))
 # By name, in the order of the course.
@@ -89,3 +91,17 @@ class Page:
 
     def goals_met(self):
         return self.browser.run("return [...document.querySelectorAll('#goals .met')].map((one) => one.dataset.goal)")
+
+
+@needs("chromedriver")
+class LabTest(unittest.TestCase):
+    """Each case gets the `page` of a student who has never been there."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.browser, cls.lab = cls.enterClassContext(Browser()), cls.enterClassContext(Lab())
+
+    def setUp(self):
+        self.browser.reset()
+        self.browser.forget(self.lab.url)
+        self.page = Page(self.browser, self.lab.url)

@@ -5,11 +5,10 @@ import pathlib
 import re
 import tempfile
 import tomllib
-import unittest
 
-from lab.pages.page import LESSONS, Lab, Page
-from rig import full_tier, needs, run_program, wait_until
-from rig.browser import ENTER, RIGHT, TAB, Browser
+from lab.pages.page import LESSONS, LabTest, Page
+from rig import full_tier, run_program, wait_until
+from rig.browser import ENTER, RIGHT, TAB
 
 BEN = "desk-2"
 
@@ -74,17 +73,7 @@ ATTACKS = [
 ]
 
 
-@needs("chromedriver")
-class LabPage(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.browser, cls.lab = cls.enterClassContext(Browser()), cls.enterClassContext(Lab())
-
-    def setUp(self):
-        self.browser.reset()
-        self.browser.forget(self.lab.url)
-        self.page = Page(self.browser, self.lab.url)
-
+class LabPage(LabTest):
     def begin(self, lesson):
         self.page.choose(lesson)
         self.page.click("#again")
