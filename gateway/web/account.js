@@ -148,7 +148,6 @@ export function factsOf(events, ofClients) {
   const told = messages.filter(({ lie }) => isFalse(lie)),
     proofs = events.filter(({ type }) => type === "convicted"),
     lies = told.filter(({ kind }) => !VOTES.includes(kind));
-  // Raft's proposals have no signature, but each has only one sender.
   const equivocations = groupsOf(proposals, ({ author, view }) => [author, view]).filter(
     (same) => countOf(same, ({ digest }) => digest) > 1,
   );

@@ -124,7 +124,10 @@ function copiesOf(events, log) {
     }
     const earlier = byKey.get(copyKeyOf(event)) ?? [],
       [from, to] = endsOf(event);
-    let copy = event.type === "sent" ? undefined : earlier.find(({ end }) => !end);
+    // A rule drops a message when it is sent. If it drops a repetition, an earlier copy may still be on its way.
+    const isDropped = event.why?.startsWith("dropped by"),
+      open = earlier.filter(({ end, send }) => !end && !(isDropped && send && send.t !== event.t));
+    let copy = event.type === "sent" ? undefined : open.at(0);
     if (!copy) {
       if (earlier.some(({ status, why }) => status === "arrived" || UNNEEDED.includes(why))) continue;
       const lie = earlier[0]?.lie ?? "";
@@ -233,7 +236,7 @@ function marksOf(events, copies, group) {
  */
 export function sidesOf({ marks, copies }, group, slot, conflict) {
   const decisions = marks.filter((mark) => isDecision(mark) && mark.slot === slot);
-  // The audit names an empty entry of Raft after its term, because two of those conflict too.
+  // The audit names an empty, unsigned slot after its view, because two of those conflict too.
   const audited = Object.entries(conflict?.stores ?? {}).map(([name, ids]) => {
     const isReported = decisions.some(({ digest }) => digest === name),
       empty = decisions.filter(({ digest, replica }) => isNull(digest) && ids.includes(Number(replica)));

@@ -119,7 +119,7 @@ export class Account {
       .filter(({ slot, digest }) => digest && this.slots.includes(slot));
   }
   /**
-   * What a replica of PBFT collects for a proposal: the `kind` of vote, its `voters` by `t`, and how many are `needed`.
+   * What a voting replica collects for a proposal: the `kind` of vote, its `voters` by `t`, and how many are `needed`.
    * A protocol without a prepare phase begins with the commits. A restart forgets the votes of the others.
    * @param {Party} replica
    * @param {Proposal} proposal

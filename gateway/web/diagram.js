@@ -276,7 +276,7 @@ class Drawing {
   // Both quorums, one above the other, under the names of the replicas.
   quorums() {
     const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4),
-      // A lying leader of Raft also counts the followers that stored its other batch.
+      // A lying leader also counts the followers that stored its other batch.
       areQuorums = sides.every(({ quorum }) => quorum.length >= this.group.quorum),
       word = areQuorums ? this.engine.quorumWord : "side";
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);

@@ -3,8 +3,6 @@ import { isClient, isProposal, sortedIds } from "dashboard/account_events.js";
 import { contentOf, copyKeyOf, IS_DOWN, isOfNormalCase, messagesOf, sidesOf } from "dashboard/account_messages.js";
 import { keyOf } from "dashboard/message_log.js";
 
-export { carriedDigest, isClient, isFalse, isNull, PREPARATIONS } from "dashboard/account_events.js";
-
 const LATE_MS = 100,
   BURST_MS = 20;
 

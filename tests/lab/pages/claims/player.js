@@ -124,7 +124,7 @@ async function checkFiles(exercise, files, topic, result) {
     set("#mutant", "", "change"); // any move will do
     await idle();
     if (textOf(one("#problem"))) {
-      result.refused.push(textOf(one("#problem")));
+      ++result.refused;
       continue;
     }
 
@@ -176,7 +176,7 @@ const TASKS = {
 
 Object.assign(globalThis, {
   async runTask(name, ...words) {
-    const result = { moves: 0, moments: 0, claims: {}, faults: [], refused: [] };
+    const result = { moves: 0, moments: 0, claims: {}, faults: [], refused: 0 };
     // Laying out each moment, and keeping each move for Back, would take most of the time.
     const { pushState } = history;
     document.body.style.display = "none";
