@@ -13,7 +13,6 @@ namespace {
 constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64, kMaxDeferred = 64;
 constexpr std::size_t kMaxOutcomes = 4;  // the most outcomes shown for a slot of a live replica
 constexpr std::size_t kMaxKeptResultBytes = 16 * 1024;
-constexpr std::uint64_t kMinBetweenMs = 50;  // the least time between two sampled slots, whatever a primary proposes
 
 }  // namespace
 
@@ -51,11 +50,9 @@ void Tracer::begin_configuration(SequenceNumber executed) {
 void Tracer::sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
   if (slot <= executed_) return;
   if (slots_ == Slots::one_a_second) {
-    if (batch == nullptr || (view == newest_.first && slot <= newest_.second)) return;
+    if (view == newest_.first && slot <= newest_.second) return;
     newest_ = {view, slot};
-    const std::uint64_t second = batch->time.value / 1'000'000;
-    if (std::exchange(second_, second) == second || clock_() - chosen_at_ < kMinBetweenMs) return;
-    chosen_at_ = clock_();
+    if (!(batch == nullptr ? sampler_.takes_empty() : sampler_.takes(batch->time.value / 1000, clock_()))) return;
   }
   trace_slot(slot);
   messages_.trace({Topic::Kind::slot, slot.value});

@@ -7,6 +7,7 @@
 
 #include "node/events/event_fields.hpp"
 #include "node/events/message_tracer.hpp"
+#include "node/events/slot_sampler.hpp"
 #include "replica/replica.hpp"
 
 namespace breakwater::events {
@@ -14,8 +15,7 @@ namespace breakwater::events {
 // Its memory is bounded. One thread.
 class Tracer final : public ReplicaObserver {
  public:
-  // Which slots are traced. A live replica traces the first slot of each second of agreed time, so all replicas choose
-  // the same slots, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
+  // Which slots are traced. A live replica traces those that SlotSampler takes, view changes, and slots with a lie.
   enum class Slots : std::uint8_t { one_a_second, all };
   using Clock = MessageTracer::Clock;
   using Sink = MessageTracer::Sink;
@@ -68,7 +68,7 @@ class Tracer final : public ReplicaObserver {
   std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of untraced slots
   std::pair<ViewNumber, SequenceNumber> newest_;                           // the view and slot of the newest proposal
   SequenceNumber executed_;
-  std::uint64_t second_ = 0, chosen_at_ = 0;
+  SlotSampler sampler_;
   std::deque<ReceivedProposal> received_;  // the latest proposals, for convicted()
   bool sees_batches_ = true;  // false if proposals hide their batches; slots are then sampled as they execute
   std::optional<ViewNumber> view_;

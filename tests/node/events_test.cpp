@@ -66,7 +66,21 @@ BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_
     const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
     for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
   }
-  BOOST_TEST(emitted == (std::vector<std::uint64_t>{1, 1001, 2001}));
+  BOOST_TEST(emitted == (std::vector<std::uint64_t>{1, 2, 3, 4, 5, 6, 7, 8, 1001, 2001}));
+}
+
+BOOST_AUTO_TEST_CASE(the_first_slots_after_a_pause_are_sampled_unless_the_primary_makes_the_pause_up) {
+  const auto sampled = [](std::uint64_t proposed_step_ms, std::uint64_t real_step_ms) {
+    SlotSampler sampler;
+    std::size_t count = 0;
+    for (std::uint64_t slot = 0; slot < 400; ++slot) {
+      const std::uint64_t group = 1 + slot / 4;  // four slots at once
+      count += sampler.takes(group * proposed_step_ms, 1000 + group * real_step_ms) ? 1 : 0;
+    }
+    return count;
+  };
+  BOOST_TEST(sampled(1000, 1000) == 400u);
+  BOOST_TEST(sampled(1000, 1) <= SlotSampler::kSlotsAfterPause + 2);
 }
 
 raft::AppendEntries append_of(ReplicaId leader, std::uint64_t term, std::uint64_t slot) {
