@@ -87,7 +87,10 @@ void AuditRunner::emit_audit(const Job::End& end) {
                   {"to", to},
                   {"accused", report.at("accused").get<events::Numbers>()},
                   {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
-  if (!report.at("sales_are_known").get<bool>()) event.fields["detail"] = "the audit cannot recompute the sales";
+  // A new group has no sales to recompute. After a fork, the page names the double sales that the audit has found.
+  const bool has_one_history = report.at("slots").get<std::uint64_t>() > 0 && report.at("conflicts").empty();
+  if (has_one_history && !report.at("sales_are_known").get<bool>())
+    event.fields["detail"] = "the audit cannot recompute the sales";
   event_buffer_.add(event);
 }
 

@@ -173,6 +173,8 @@ class StatusPoller {
     for (const auto& [id, member] : cluster_.config.replicas) {
       if (!group.reports.contains(id) && may_answer(cluster_, member)) group.late.insert(id);
     }
+    // A replica misses a peer only after some seconds. The page shows a cut link at once, and so must the verdict.
+    for (auto& [id, report] : group.reports) report.silent_peers.insert_range(report.cut_off);
     group.evaluate(cluster_.config);
     const HealthCheck health_check = monitor_.check(cluster_, std::move(group));
     const Diagnosis diagnosis = diagnose(health_check);
