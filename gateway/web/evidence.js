@@ -129,7 +129,7 @@ function withoutProof(model, strategies) {
       ? model.engine.signs &&
         model.toldToLie.length > 0 &&
         "Not every fault leaves a proof, and some strategies act only while their replica leads."
-      : strategies?.some((one) => one.name === "equivocate" && one.engines.includes(model.engine.name)) &&
+      : strategies?.some((one) => one.name === "equivocate" && model.engine.name in one.engines) &&
         !model.isBroken &&
         model.convicted.length === 0 &&
         "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, " +

@@ -12,8 +12,11 @@
 #include "charts/figure.hpp"
 #include "gateway/dashboard/jobs.hpp"
 #include "lab/fault/fault.hpp"
+#include "lab/lab_descriptor.hpp"
 #include "lab/pages/web_files.hpp"
 #include "lab/plugins.hpp"
+#include "node/events/parse_json.hpp"
+#include "node/events/slot_sampler.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
@@ -23,6 +26,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kMaxRequests = 8;
+constexpr std::chrono::seconds kElectionTimeout{10};  // how long the race waits for a liar that campaigns
 const std::set<std::string> kReplicaActions = {"lie", "restart", "stop", "cut", "slow", "remove", "replace"};
 const std::set<std::string> kGroupActions = {"clear", "heal", "reset", "book", "rush", "add", "engine"};
 
@@ -48,6 +52,9 @@ Words command_of(const fault::SetLinks& links) {
 Words command_of(const fault::SetStrategy& lie) {
   return {"fault", "set", fmt::format("{}={}", lie.replica.value, lie.name)};
 }
+
+// Whether the button lets two buyers race for one suite.
+bool has_race(std::string_view strategy) { return strategy == "equivocate" || strategy == "collude"; }
 
 std::string failure_note(std::string_view error) {
   constexpr std::string_view kProgram = "breakwater: ";
@@ -147,6 +154,12 @@ class ActionRunner {
     throw UserError("the gateway stops");
   }
 
+  void pause_for(std::chrono::milliseconds duration) {
+    for (const auto end = std::chrono::steady_clock::now() + duration; std::chrono::steady_clock::now() < end; step()) {
+      if (stop_.stop_requested()) throw UserError("the gateway stops");
+    }
+  }
+
   Job::End run_to_end(Words words) {
     std::optional<Job> job;
     start(job, std::move(words));
@@ -177,32 +190,59 @@ class ActionRunner {
 
   void start_steady_load() { start(load_, {"load", "--rate", "5", "--seconds", "300"}); }
 
-  // Sets a strategy. An equivocating primary lies about the next requests that it gets, so the load pauses, and two
+  // Sets a strategy. An equivocating leader lies about the next requests that it gets, so the load pauses, and two
   // clients race for one suite. If the group is stuck, the strategy is set all the same.
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
     const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
     if (!strategy) throw UserError(strategy.error());
     const Words desks = local_desks(cluster);
-    const bool equivocates = strategy->name == "equivocate" || strategy->name == "collude";
-    const auto race = equivocates && desks.size() >= 2 ? prepare_race(cluster) : std::nullopt;
+    const bool had_load = load_.has_value();
+    const auto race = has_race(strategy->name) && desks.size() >= 2 ? prepare_race(cluster) : std::nullopt;
     inject(fault::SetStrategy{request.replica, request.strategy});
     if (race) {
-      std::optional<Job> ada, ben;
-      const auto reserve = [&](const std::string& desk, const std::string& buyer) -> Words {
-        return {"book",     "--timeout",     "5",       "--as", desk,        "reserve",
-                "--voyage", "race-" + *race, "--suite", "S-12", "--booking", buyer + *race};
-      };
-      start(ada, reserve(desks[0], "ada-"));
-      start(ben, reserve(desks[1], "ben-"));
-      wait_for(*ada);
-      wait_for(*ben);
+      const bool leads = comes_to_lead(cluster, request.replica, *strategy);
+      run_race(desks, *race);
+      if (!leads) {
+        event_buffer_.note(fmt::format(
+            "Replica {} did not lead when Ada and Ben asked. Only the {} can put their requests in two orders.",
+            request.replica.value, name_of(cluster.config.descriptor().leading_role)));
+      }
     }
-    if (!load_) start_steady_load();  // in an idle group, there is nothing to lie about
+    if (!load_ && (had_load || !race)) start_steady_load();  // in an idle group, there is nothing to lie about
+  }
+
+  // Whether the liar leads. If its strategy makes it campaign, this waits for the election.
+  bool comes_to_lead(const ClusterDir& cluster, ReplicaId liar, const adversary::Strategy& strategy) {
+    const auto end = std::chrono::steady_clock::now() + kElectionTimeout;
+    const bool campaigns = strategy.lab->find_strategy(strategy.name)->campaigns;
+    for (;; pause_for(100ms)) {
+      const GroupStatus group = ask_group(cluster, 1s, false);
+      if (!group.reports.contains(liar)) return false;
+      if (is_leading(group.reports.at(liar).role)) return true;
+      if (!campaigns || std::chrono::steady_clock::now() >= end) return false;
+    }
+  }
+
+  void run_race(const Words& desks, const std::string& race) {
+    const auto reserve = [&](const std::string& desk, const std::string& buyer) -> Words {
+      return {"book",     "--timeout",    "5",       "--as", desk,        "reserve",
+              "--voyage", "race-" + race, "--suite", "S-12", "--booking", buyer + "-" + race};
+    };
+    const auto answer_of = [&](Job& job) {
+      const int code = wait_for(job).code;
+      return code == 0 ? "is accepted" : code == 1 ? "is refused" : "gets no answer";
+    };
+    std::optional<Job> ada, ben;
+    start(ada, reserve(desks[0], "Ada"));
+    start(ben, reserve(desks[1], "Ben"));
+    const std::string_view to_ada = answer_of(*ada), to_ben = answer_of(*ben);
+    event_buffer_.note(fmt::format("Ada and Ben ask for suite S-12. Ada {}, and Ben {}.", to_ada, to_ben));
   }
 
   // Opens the voyage race-N, and returns N: the last executed slot, so that each race has a voyage of its own.
   std::optional<std::string> prepare_race(const ClusterDir& cluster) {
     load_.reset();
+    pause_for(events::SlotSampler::kPause);  // so that all replicas trace the slots of the race
     const SequenceNumber slot = ask_group(cluster, 1s, false).reached(cluster.quorums(), &StatusReport::executed);
     const std::string race = std::to_string(slot.value);
     const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
@@ -235,26 +275,51 @@ class ActionRunner {
 // Parses an untrusted request body. The error is one line.
 std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body) {
   constexpr std::size_t kMaxBytes = 512;
-  const auto json = nlohmann::json::parse(body.size() <= kMaxBytes ? body : "", nullptr, false);
+  constexpr std::string_view kFix = "send a JSON object with an action";
+  if (body.size() > kMaxBytes) return std::unexpected(fmt::format("the body has over {} bytes; {}", kMaxBytes, kFix));
+  const auto parsed = parse_json<nlohmann::json>(body);
+  if (!parsed) return std::unexpected(fmt::format("the body {}; {}", parsed.error(), kFix));
+  const nlohmann::json& json = *parsed;
   const auto text = [&](const char* name) {
     return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
   };
   FaultRequest request{text("action"), {}, text("strategy")};
   if (kGroupActions.contains(request.action)) return request;
-  if (!kReplicaActions.contains(request.action))
-    return std::unexpected("send a JSON object with an action of docs/dashboard.md");
+  if (!kReplicaActions.contains(request.action)) {
+    return std::unexpected(
+        fmt::format("{}: {}, {}", kFix, fmt::join(kReplicaActions, ", "), fmt::join(kGroupActions, ", ")));
+  }
   if (!json.contains("replica") || !json["replica"].is_number_unsigned() || json["replica"] >= Quorums::kIdLimit)
     return std::unexpected("this action needs the number of a replica");
   request.replica = ReplicaId(json["replica"].get<std::uint32_t>());
   return request;
 }
 
-// A JSON array with the `name`, `summary`, `option` and `engines` of each strategy.
+// Who can tell a strategy's lie: the "leader", the leader's "successor", a "follower", or "any" replica.
+std::string_view role_for(const adversary::StrategyEntry& strategy) {
+  if (has_race(strategy.name)) return "leader";
+  switch (strategy.need) {
+    case adversary::Need::to_lead: return "leader";
+    case adversary::Need::leader_change: return "successor";
+    case adversary::Need::to_follow: return "follower";
+    case adversary::Need::nothing:
+    case adversary::Need::returning_peer:
+    case adversary::Need::lone_candidate: return "any";
+  }
+  std::unreachable();
+}
+
+// A JSON array with the `name`, `summary` and `option` of each strategy. `engines` has those that can play it, each
+// with the `role` that it needs, and whether its replica `campaigns`.
 Json strategies_json() {
   Json strategies = Json::array();
   for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
-    const auto names = adversary::engines_with_strategy(s.name);
-    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", s.option}, {"engines", names}});
+    Json by_engine = Json::object();
+    for (const std::string_view engine : adversary::engines_with_strategy(s.name)) {
+      const adversary::StrategyEntry& entry = *lab_of(engine).find_strategy(s.name);
+      by_engine[std::string(engine)] = {{"role", role_for(entry)}, {"campaigns", entry.campaigns}};
+    }
+    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", s.option}, {"engines", by_engine}});
   }
   return strategies;
 }

@@ -1,7 +1,7 @@
 // The dashboard's buttons that inject faults into the real group. They exist only with fault injection.
-import { byId, capital, counted, html, replicas, sentence, show } from "dashboard/dom.js";
+import { byId, capital, counted, html, primaryOf, replicas, sentence, show } from "dashboard/dom.js";
 import { nextEngineOf } from "dashboard/engines.js";
-import { isLying } from "dashboard/strategies.js";
+import { isLying, nameOf } from "dashboard/strategies.js";
 
 const HARMFUL = ["lie", "stop", "cut", "replace"],
   UNDONE_BY = { stop: "restart", cut: "heal" };
@@ -39,6 +39,28 @@ function warningOf(model, requests) {
     `but ${engine.title} with ${size} replicas tolerates only ${tolerated}. ` +
     (byzantine.length > limit ? "Bookings may stop, and the liars could sell a suite twice." : "Bookings may stop.")
   );
+}
+
+// The replicas that can tell a lie which needs this `role`, the best one first. Empty while nobody leads.
+function ableToLie({ leader, up, group, view }, role) {
+  if (leader === null) return [];
+  const followers = up.map(({ id }) => id).filter((id) => id !== leader);
+  const successor = followers.filter((id) => id === primaryOf(group, view + 1));
+  return { leader: [leader], successor, follower: followers, any: [leader, ...followers] }[role];
+}
+
+// Says what the replica lacks to play the strategy, or "".
+function hintOf(model, { name, engines }, replica) {
+  const { role, campaigns } = engines[model.engine.name],
+    able = ableToLie(model, role),
+    { leaderWord } = model.engine,
+    { status, isDown } = model.reporter(replica);
+  if (isDown) return `Replica ${replica} is down, so it cannot lie.`;
+  const hasPlayed = nameOf(status?.strategy ?? "") === name && status.lies > 0;
+  if (able.length === 0 || able.includes(replica) || hasPlayed) return "";
+  if (role === "leader" && campaigns) return `Replica ${replica} does not lead. It will first try to get elected.`;
+  const who = { leader: `the ${leaderWord}`, successor: `the next ${leaderWord}`, follower: "a replica that follows" };
+  return `“${name}” is meant for ${who[role]}. Choose replica ${able[0]}.`;
 }
 
 // `say` gets one sentence about each request. Returns a function that takes the latest model, and the gateway's latest
@@ -89,9 +111,11 @@ export function makeFaultControls({ strategies, token }, say) {
   };
   const aim = () => {
     const chosen = strategies.find(({ name }) => name === strategy.value);
-    if (!isChosen && !isActedOn && model.leader !== null) target.value = model.leader;
+    const [best] = ableToLie(model, chosen?.engines[model.engine.name].role ?? "any");
+    if (!isChosen && !isActedOn && best !== undefined) target.value = best;
     strategy.hidden = byId("do-lie").hidden = !chosen;
     option.hidden = !chosen?.option;
+    show(byId("aim"), chosen && hintOf(model, chosen, Number(target.value)));
     if (!chosen) return show(byId("strategy-line"), "This engine has no strategies.");
     if (option.placeholder !== chosen.option) option.value = "";
     option.placeholder = chosen.option;
@@ -132,7 +156,7 @@ export function makeFaultControls({ strategies, token }, say) {
     show(
       strategy,
       strategies
-        .filter((one) => one.engines.includes(model.engine.name))
+        .filter((one) => model.engine.name in one.engines)
         .map(({ name, summary }) => html("option", { value: name }, `${name}: ${summary}`)),
     );
     aim();
