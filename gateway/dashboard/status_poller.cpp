@@ -93,11 +93,10 @@ class StatusPoller {
       client_->drive(Clock::now());
       // Each configuration has its own Byzantine replicas, so emit its reports between its "group" event and the next.
       if (client_->chain().latest().configuration.number != cluster_.config.number) return flush_events();
-      if (awaited.empty()) flush_events();
+      if (awaited.empty()) flush_with_verdict();
     }
     for (const ReplicaId id : awaited) note_silence(id);
-    flush_events();
-    emit_verdict();
+    flush_with_verdict();
     audit_runner_.poll(cluster_, group_.reached(cluster_.quorums(), &StatusReport::executed));
     if (plugin_ != nullptr) plugin_->observe(group_);
     // Reconnect if few answer: our key may have been replaced, which lagging or Byzantine replicas would ignore.
@@ -160,6 +159,13 @@ class StatusPoller {
     pending_events_.clear();
   }
 
+  // The verdict goes out together with the reports that it judges, or the page would show it beside newer ones.
+  void flush_with_verdict() {
+    if (pending_events_.empty()) return;
+    emit_verdict();
+    flush_events();
+  }
+
   void forget_report(ReplicaId id) {
     group_.reports.erase(id);
     group_.clocks_ahead.erase(id);
@@ -192,7 +198,7 @@ class StatusPoller {
     if (std::exchange(verdict_, fields) == fields && Clock::now() < repeat_verdict_at_) return;
     repeat_verdict_at_ = Clock::now() + std::chrono::minutes(1);
     if (health_check.group.conflict) emit_evidence(*health_check.group.conflict, convicted);
-    event_buffer_.add({"verdict", wall_ms(), std::nullopt, fields});
+    pending_events_.push_back({"verdict", wall_ms(), std::nullopt, fields});
   }
 
   // Emits the proof of a fork. The browser checks its signatures, so any replica may be named as its source.
@@ -202,7 +208,7 @@ class StatusPoller {
         std::exchange(evidence_emitted_in_, cluster_.config.number) == cluster_.config.number)
       return;
     events::Tracer tracer(reporter->first, events::Tracer::Slots::all, wall_ms,
-                          [this](const events::Event& event) { event_buffer_.add(event); });
+                          [this](const events::Event& event) { pending_events_.push_back(event); });
     for (const EvidenceSummary& evidence : conflict.evidence) tracer.convicted(evidence.encoded);
   }
 
