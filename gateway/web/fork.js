@@ -30,6 +30,12 @@ export function salesInWords(fork) {
 }
 
 /**
+ * A browser would break a line inside “S-12”.
+ * @param {string} text
+ */
+const inWholeWords = (text) => text.split(" ").flatMap((word, at) => [at > 0 && " ", html("span", {}, word)]);
+
+/**
  * @param {MessageLog} log
  * @param {Event | undefined} entry
  * @param {boolean} isSale
@@ -44,7 +50,7 @@ function entryCell(log, entry, isSale) {
     "td",
     { class: isSale ? "sale" : "", style: batchStyle(batch) },
     batch && [html("i", { class: "batch" }, batch.letter), " "],
-    outcomes.join(" ") || "An empty slot.",
+    inWholeWords(outcomes.join(" ") || "An empty slot."),
   );
 }
 
