@@ -96,10 +96,9 @@ void Svg::band(double x, double y, double width, const Captions& captions, std::
 }
 
 std::string Svg::element() const {
-  return fmt::format(
-      R"(<figure class="chart-area" style="padding: 0 {}px 0 {}px">)"
-      R"(<svg class="chart" width="100%" height="{:.0f}" role="img" aria-label="{}">{}</svg></figure>)",
-      right_margin_, left_margin_, height_, escaped(title_), shapes_);
+  return fmt::format(R"(<figure class="chart-area" style="padding: 0 {}px 0 {}px">)"
+                     R"(<svg class="chart" width="100%" height="{:.0f}" role="img" aria-label="{}">{}</svg></figure>)",
+                     right_margin_, left_margin_, height_, escaped(title_), shapes_);
 }
 
 // Draws its own background, because the page around the image may have another theme than the reader's system.
