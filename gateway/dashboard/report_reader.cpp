@@ -2,6 +2,8 @@
 
 #include <sstream>
 
+#include "node/events/status_event.hpp"
+
 namespace breakwater::gateway {
 
 bool ReportReader::is_new(const events::NumberedEvent& read) {
@@ -36,22 +38,7 @@ void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::v
     read->event.ms = last_ms_ = std::min(now_ms, std::max(last_ms_, now_ms - std::min(now_ms, age_ms)));
     out.push_back(std::move(read->event));
   }
-  out.push_back({"status",
-                 now_ms,
-                 replica_,
-                 {{"role", std::string(name_of(report.role))},
-                  {"view", report.view.value},
-                  {"chosen", report.chosen.value},
-                  {"executed", report.executed.value},
-                  {"commands", report.commands},
-                  {"latency_us", report.commits.recent_us},
-                  {"waits_for", report.waiting_for.substr(0, 200)},
-                  {"strategy", report.byzantine.substr(0, 100)},
-                  {"lies", report.lies},
-                  {"cut", events::numbers_of(report.cut_off)},
-                  {"slow", events::numbers_of(report.slowed)},
-                  {"suspects", events::numbers_of(report.suspects)},
-                  {"missed", missed_}}});
+  out.push_back(events::status_event(report, now_ms, missed_));
 }
 
 }  // namespace breakwater::gateway

@@ -2,6 +2,7 @@
 
 #include "lab/scenario/simulate.hpp"
 #include "lab/trace/step_recorder.hpp"
+#include "node/events/status_event.hpp"
 
 namespace breakwater::scenario {
 
@@ -64,19 +65,16 @@ events::Event SimTracer::observe(std::uint32_t host, TracedNode& node) {
   const std::uint32_t before = std::exchange(node.configuration, configuration);
   if (before != configuration && before != 0) node.tracer->begin_configuration(s.executed);
   node.tracer->observe(s);
-  const auto& strategies = world_->options().byzantine;
-  const std::string other_strategy = world_->options().is_byzantine(host) ? "a lie of the simulator" : "";
-  return {"status",
-          now(),
-          ReplicaId(host),
-          {{"role", std::string(name_of(s.role))},
-           {"view", s.view.value},
-           {"chosen", s.chosen.value},
-           {"executed", s.executed.value},
-           {"commands", world_->host(host).replica().counters().commands},
-           {"waits_for", s.waiting_for},
-           {"strategy", strategies.contains(host) ? strategies.at(host) : other_strategy},
-           {"suspects", events::numbers_of(s.suspects)}}};
+
+  StatusReport report = world_->host(host).report();
+  if (world_->options().is_byzantine(host) && !world_->options().byzantine.contains(host))
+    report.byzantine = "a lie of the simulator";
+  // A real process cuts its own links. Here the network does.
+  const auto& links = world_->network().links().state;
+  for (const ReplicaId peer : world_->group().quorums().ids()) {
+    if (peer != report.replica && links.is_cut({{report.replica}, {peer}})) report.cut_off.insert(peer);
+  }
+  return events::status_event(report, now(), 0);
 }
 
 RecordedSimulation record_simulation(const Scenario& scenario, const SimulationOptions& options) {

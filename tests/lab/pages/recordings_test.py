@@ -1,5 +1,6 @@
 """Recordings and reports in a real browser."""
 
+import itertools
 import json
 import xml.etree.ElementTree
 
@@ -39,6 +40,28 @@ class Recordings(BrowserTest):
         self.browser.click("#back")
         self.assertEqual(self.browser.text("main"), before)
         self.expect_fit_and_silence()
+
+    def test_a_live_group_and_the_simulator_fill_the_same_fields(self):
+        def filled(events):
+            return {(event["type"], name) for event in events if "replica" in event for name in event if event[name]}
+
+        self.cluster.launch("--fault-injection", start=["--byzantine", "0=equivocate:from=2"], timers=DEFAULT_TIMERS)
+        self.start_dashboard()
+        bookings = itertools.count()
+
+        def knows_of_the_lie():
+            self.cluster.reserve(next(bookings))
+            return {("status", "lies"), ("status", "suspects"), ("status", "latency_us")} <= filled(self.events())
+
+        wait_until(knows_of_the_lie, "the gateway knows of the lie")
+
+        simulated = set()
+        for words in (["0=equivocate"], ["0=equivocate", "--profile", "calm"]):
+            trace = self.simulate("--seed", 3, "--byzantine", *words)
+            simulated |= filled(map(json.loads, trace.read_text().splitlines()))
+        # The simulator misses no event, and tells of its few suites booking by booking.
+        only_live = {("status", "missed"), ("suites", "bookings"), ("suites", "more")}
+        self.assertEqual(filled(self.events()) - simulated - only_live, set())
 
     def open_report(self, scenario):
         (self.cluster.tmp / "scenario.toml").write_text(scenario)

@@ -458,6 +458,13 @@ bool Host::is_repairing() const { return is_up() && replica().is_repairing(); }
 
 std::set<ReplicaId> Host::twinned() const { return process_->node->check_health().twinned; }
 
+StatusReport Host::report() const {
+  StatusReport report = make_brief_report(process_->parts.value());
+  report.commands = replica().counters().commands;
+  process_->metrics.report(report);
+  return report;
+}
+
 const PhaseTotals& Host::phase_totals() const { return process_->node->phase_totals(); }
 
 std::vector<Conviction> Host::convictions() const {

@@ -84,6 +84,7 @@ class Host final : public Party, private Environment {
   const EngineFactory& factory() const;
   Store& store() const;
   EngineStatus status() const { return replica().status(); }
+  StatusReport report() const;  // the brief one of a real process, with its commands and latencies
   std::uint64_t rejected(RejectReason why) const { return replica().counters().rejected[std::to_underlying(why)]; }
   std::set<ReplicaId> twinned() const;  // the members that its health report says run twice
   const PhaseTotals& phase_totals() const;
