@@ -9,6 +9,7 @@
 
 #include "booking/names.hpp"
 #include "breakwater/booking_results.hpp"
+#include "node/events/parse_json.hpp"
 
 namespace breakwater::gateway {
 
@@ -64,7 +65,9 @@ Body::Body(const std::string& text, std::initializer_list<std::string_view> know
     if (!seen.insert(member).second) throw BadRequest(fmt::format("the body has {} twice", member));
     return true;
   };
-  if (!text.contains('\0')) object_ = Json::parse(text, check, false);
+  auto parsed = parse_json<Json>(text, check);
+  if (!parsed) throw BadRequest("the body " + parsed.error());
+  object_ = std::move(*parsed);
   if (!object_.is_object()) throw BadRequest("the body must be a JSON object");
 }
 

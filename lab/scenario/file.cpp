@@ -11,6 +11,7 @@
 #include "lab/scenario/mutants.hpp"
 #include "replica/engine_descriptor.hpp"
 #include "sdk/config/parse_toml.hpp"
+#include "store/files/decode_text.hpp"
 
 namespace breakwater::scenario {
 
@@ -141,7 +142,7 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
   try {
     migrate(*root, options);
     Scenario scenario = read_scenario(TableReader(*root, "the top level"), target, options);
-    scenario.explanation = leading_comment(text);
+    scenario.explanation = leading_comment(*decode_text(text));
     return scenario;
   } catch (const FileError& mistake) {
     return error(mistake.line, mistake.what());

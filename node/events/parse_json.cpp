@@ -38,4 +38,15 @@ std::optional<std::string> json_excess(std::string_view text) {
   return std::nullopt;
 }
 
+std::string json_syntax_error(const std::exception& error) {
+  std::string_view reason = error.what();
+  reason.remove_prefix(reason.find("] ") + 2);                // after "[json.exception.parse_error.101"
+  return fmt::format("is not valid JSON ({:.240})", reason);  // it quotes the last token, however long
+}
+
+std::string json_encoding_error(EncodingError error) {
+  return error.line == 1 ? std::string(EncodingError::kWhat)
+                         : fmt::format("has a line ({}) that {}", error.line, EncodingError::kWhat);
+}
+
 }  // namespace breakwater

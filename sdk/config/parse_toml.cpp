@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "store/files/decode_text.hpp"
 #include "store/files/input_file.hpp"
 
 namespace breakwater {
@@ -108,7 +109,11 @@ std::optional<TomlError> long_toml_line(std::string_view text) {
 
 }  // namespace
 
-std::expected<toml::table, TomlError> parse_toml(std::string_view text) {
+std::expected<toml::table, TomlError> parse_toml(std::string_view bytes) {
+  const auto decoded = decode_text(bytes);
+  if (!decoded)
+    return std::unexpected(TomlError{decoded.error().line, fmt::format("the file {}", EncodingError::kWhat)});
+  const std::string_view text = *decoded;
   if (auto error = long_toml_line(text)) return std::unexpected(std::move(*error));
   if (auto error = TomlShape(text).excess()) return std::unexpected(std::move(*error));
   try {
@@ -116,8 +121,9 @@ std::expected<toml::table, TomlError> parse_toml(std::string_view text) {
   } catch (const toml::parse_error& error) {
     return std::unexpected(TomlError{
         std::max<std::size_t>(1, error.source().begin.line),
-        fmt::format("this is not TOML ({}); write key = value, each key once, with words and ranges in quotes",
-                    error.description())});
+        fmt::format(
+            "this is not TOML (column {}: {}); write key = value, each key once, with words and ranges in quotes",
+            error.source().begin.column, error.description())});
   }
 }
 

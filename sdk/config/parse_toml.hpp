@@ -16,7 +16,7 @@ struct TomlError {
   std::string what;  // "problem; fix"
 };
 
-// The table is shallow enough to copy, visit and destroy. Time and memory are linear in the size of `text`.
-std::expected<toml::table, TomlError> parse_toml(std::string_view text);
+// The table is shallow enough to copy, visit and destroy. Time and memory are linear in the size of `bytes`.
+std::expected<toml::table, TomlError> parse_toml(std::string_view bytes);
 
 }  // namespace breakwater

@@ -44,7 +44,9 @@ Json read_result(const std::string& file) {
   };
   const auto expect_object = [&](std::string_view start) {
     const std::size_t first = start.find_first_not_of(" \t\r\n\xEF\xBB\xBF");  // or a byte order mark
-    if (first != std::string_view::npos && start[first] != '{') throw wrong("is not a JSON object");
+    if (first == std::string_view::npos || start[first] == '{') return;
+    const auto text = decode_text(start.substr(0, start.find_first_of("{\n", first)));
+    throw wrong(text ? "is not a JSON object" : json_encoding_error(text.error()));
   };
   auto parsed = parse_json<Json>(or_throw(read_input(file, kResult, expect_object)));
   if (!parsed) throw wrong(parsed.error());
