@@ -48,9 +48,14 @@ bool Workload::is_read(std::uint64_t call) const {
   return call % kAllPpm * share % kAllPpm + share >= kAllPpm;
 }
 
+std::string unique_prefix(std::string_view name) {
+  constexpr std::size_t kRandomBytes = 5;
+  return fmt::format("{}-{}-", name, to_hex(random_bytes(kRandomBytes)));
+}
+
 Workload Workload::with_unique_names(std::string_view name) {
-  constexpr std::size_t kRandomBytes = 5, kOtherBytes = 16;  // the class, and the numbers of voyage and booking
-  std::string prefix = fmt::format("{}-{}-", name, to_hex(random_bytes(kRandomBytes)));
+  constexpr std::size_t kOtherBytes = 16;  // the class, and the numbers of voyage and booking
+  std::string prefix = unique_prefix(name);
   const auto bytes = static_cast<std::uint32_t>(2 * prefix.size() + kOtherBytes);
   return {bytes, std::move(prefix)};
 }

@@ -1,21 +1,19 @@
-// Reads a booking trace, and queues its commands for sending. A trace is a CSV file, and its header tells its format.
-// The columns may have any order, and others may stand among them:
-// - date,action,voyage,class,booking: each line reserves, confirms or cancels a booking.
-// - booked,arrival,nights,class: each line reserves one suite for a stay. Each night is a voyage, named by its
-//   ISO date. The booking's id is the number of its record after the header, from 1.
+// Reads a booking trace. A trace is a CSV file, and its header tells its format (see trace_columns.hpp):
+// - Events: each line reserves, confirms or cancels a booking.
+// - Stays: each line reserves one suite for some nights. Each night is a voyage, named by its ISO date.
 #pragma once
 
-#include <algorithm>
-#include <list>
+#include <chrono>
+#include <deque>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
-#include "booking/limits.hpp"
+#include "bench/live/trace_columns.hpp"
 #include "breakwater/booking.hpp"
-#include "lab/csv/csv_file.hpp"
 
 namespace breakwater {
+
+inline constexpr std::size_t kMaxTraceBytes = std::size_t{1} << 30;
 
 struct TraceEvent {
   booking::Command command;
@@ -24,63 +22,54 @@ struct TraceEvent {
   booking::BookingId booking;
 };
 
-// Throws UserError that names the file, the line and what is wrong with it.
-std::vector<TraceEvent> read_trace(const CsvFile& file);
+struct TraceOptions {
+  ColumnHeadings headings = {};
+  std::string stay_id_prefix = {};  // a stay's id is this, and then its number in the file, from 1
+};
 
-// The commands of a booking trace that one client still has to send.
-// The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
-// otherwise a cancelled booking could stay reserved. A command also waits while the commands in flight could use up
-// kMaxExtraWork, the work that a client may cause in one slot. One thread.
-class TraceQueue {
+// The lines of a trace, in the order of their dates. Lines of one date keep the file's order, which is reversed if the
+// dates only ever descend. A line takes 40 bytes and its id, because its command is made only when it is asked for.
+class Trace {
  public:
-  struct Entry {
-    std::size_t booking;  // a hash of the booking's id; a collision only causes a needless wait
-    Bytes command;
-    std::uint64_t work;  // its worst-case share of kMaxExtraWork
-  };
-  using Bundle = std::vector<Entry>;
+  // Shows its progress on stderr. Throws UserError that names the file, the line and what is wrong with it.
+  Trace(CsvReader file, const TraceOptions& options);
 
-  // Queues an event whose class has at most `suites` suites. In the worst case, the search for a free suite checks each
-  // suite on each voyage, and the search for a stay that changes suites does so twice more.
-  void push(const TraceEvent& event, std::uint32_t suites) {
-    const std::uint64_t per_voyage = booking::kWorkPerVoyage + booking::kWorkPerSplitVoyage +
-                                     3 * std::uint64_t{suites} / booking::kSearchStepsPerWork + 1;
-    const std::uint64_t work =
-        event.voyages.size() == 1 ? 0 : std::min<std::uint64_t>(event.voyages.size() * per_voyage, kMaxExtraWork);
-    waiting_.push_back({std::hash<booking::BookingId>()(event.booking), booking::encode(event.command), work});
-  }
-  // Returns up to `limit` commands that may be sent now, in trace order. The bundle is empty if all must wait.
-  Bundle take(std::size_t limit) {
-    Bundle bundle;
-    bundle.reserve(std::min(limit, waiting_.size()));
-    std::size_t skips_left = kLookAhead;
-    for (auto next = waiting_.begin(); next != waiting_.end() && bundle.size() < limit && skips_left > 0;) {
-      if (in_flight_.contains(next->booking)) {
-        ++next, --skips_left;
-        continue;
-      }
-      if (work_in_flight_ + next->work > kMaxExtraWork) break;
-      work_in_flight_ += next->work;
-      bundle.push_back(std::move(*next));
-      next = waiting_.erase(next);
-    }
-    for (const Entry& entry : bundle) in_flight_.insert(entry.booking);
-    return bundle;
-  }
-  // Call this when the bundle has its outcome or was given up.
-  void done_with(const Bundle& bundle) {
-    for (const Entry& entry : bundle) {
-      in_flight_.erase(entry.booking);
-      work_in_flight_ -= entry.work;
-    }
-  }
+  std::size_t size() const { return rows_.size(); }
+  TraceEvent event(std::size_t index) const;
+  booking::BookingId booking_of(std::size_t index) const;
+
+  bool has_stays() const { return has_stays_; }
+  const std::deque<std::string>& classes() const { return classes_; }
+  // Each voyage with each of its classes, sorted.
+  std::vector<std::pair<std::string, std::string>> classes_by_voyage() const;
+  // If the file was reordered, and a booking is now confirmed or cancelled just before it is reserved: a sentence that
+  // names the first such pair of lines. Otherwise empty.
+  const std::string& doubt_about_order() const { return doubt_about_order_; }
 
  private:
-  static constexpr std::size_t kLookAhead = 1024;  // how far take() looks past waiting commands
+  class Reader;
+  enum class Action : std::uint8_t { reserve, confirm, cancel };
+  struct Row {
+    std::chrono::microseconds time;  // since 1970; while the file is read, since the start of `day`
+    std::uint32_t line, suite_class;
+    std::uint32_t voyage;          // an index into `voyages_`; for a stay, its arrival in `days_`
+    std::uint32_t id;              // where it begins in `ids_`; for a stay, its number
+    std::uint32_t day, departure;  // indexes into `days_`
+    std::uint8_t id_bytes, nights;
+    Action action;
+  };
 
-  std::list<Entry> waiting_;
-  std::unordered_set<std::size_t> in_flight_;
-  std::uint64_t work_in_flight_ = 0;
+  std::string_view id_in(const Row& row) const { return std::string_view(ids_).substr(row.id, row.id_bytes); }
+  void sort_by_time(const std::string& file);
+  std::string find_doubt_about_order(const std::string& file) const;
+
+  std::string stay_id_prefix_;
+  bool has_stays_ = false;
+  std::deque<Row> rows_;
+  std::deque<std::string> voyages_, classes_;
+  std::vector<std::chrono::sys_days> days_;
+  std::string ids_;
+  std::string doubt_about_order_;
 };
 
 }  // namespace breakwater

@@ -10,29 +10,10 @@
 #include "admin/progress.hpp"
 #include "booking/limits.hpp"
 #include "core/text/plural.hpp"
-#include "core/text/whole_number.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
 
 namespace breakwater {
-
-std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
-  std::map<std::string, std::uint32_t> out;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find(',', at), text.size());
-    const std::string_view item = std::string_view(text).substr(at, end - at);
-    const std::size_t equals = item.rfind('=');
-    const std::string_view digits = equals == std::string_view::npos ? "" : item.substr(equals + 1);
-    const std::uint64_t value = whole_number(digits).value_or(0);
-    if (equals == 0 || value == 0 || value > booking::kMaxSuitesPerClass) {
-      throw UserError(
-          fmt::format("--capacity: '{}' is not CLASS=N with N from 1 to {}", item, booking::kMaxSuitesPerClass));
-    }
-    out[std::string(item.substr(0, equals))] = static_cast<std::uint32_t>(value);
-    at = end + 1;
-  }
-  return out;
-}
 
 // The client, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
 static std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
@@ -54,10 +35,12 @@ void TraceReplay::count(const RequestOutcome& outcome, std::size_t sent) {
   }
 }
 
-TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments)
+TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments,
+                         const Trace& trace, Capacities capacities)
     : timeout_(timeout),
       arguments_(arguments),
-      capacities_(parse_capacities(arguments.capacity)),
+      trace_(trace),
+      capacities_(std::move(capacities)),
       io_(make_client_io()),
       operator_(cluster, "operator", io_) {
   for (std::uint32_t d = 0; d < arguments.desks; ++d) {
@@ -65,11 +48,6 @@ TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds ti
                                                      std::make_shared<PrivateNumbers>(random_u64)));
     clients_.push_back(desks_.back().get());
   }
-}
-
-std::optional<std::uint32_t> TraceReplay::given_capacity(const std::string& suite_class) const {
-  const auto given = capacities_.find(capacities_.contains(suite_class) ? suite_class : "default");
-  return given == capacities_.end() ? std::nullopt : std::optional(given->second);
 }
 
 std::optional<std::vector<Bytes>> TraceReplay::ask(std::vector<Bytes> commands) {
@@ -94,10 +72,10 @@ bool TraceReplay::check_capacities(const std::string& voyage, const std::set<std
   }
 
   for (const std::string& suite_class : classes) {
-    if (suites[suite_class] == given_capacity(suite_class)) continue;
+    if (suites[suite_class] == capacities_.given(suite_class)) continue;
     throw UserError(
         fmt::format("class {} of voyage {} exists with {}, but --capacity says {}; correct that, or leave it out",
-                    suite_class, voyage, plural(suites[suite_class], "suite"), capacity_of(suite_class)));
+                    suite_class, voyage, plural(suites[suite_class], "suite"), capacities_.of(suite_class)));
   }
   return true;
 }
@@ -109,13 +87,10 @@ static UserError cannot_open(booking::Reason reason) {
                                    : "use shorter names, or fewer suites (--capacity)"));
 }
 
-bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
-  std::set<std::pair<std::string, std::string>> classes;
-  for (const TraceEvent& event : events) {
-    for (const std::string& voyage : event.voyages) classes.emplace(voyage, event.suite_class);
-  }
-  std::map<std::string, std::uint64_t> suites_of;  // by voyage; an earlier replay may have opened them all
-  for (const auto& [voyage, suite_class] : classes) suites_of[voyage] += capacity_of(suite_class);
+bool TraceReplay::open_voyages() {
+  const std::vector<std::pair<std::string, std::string>> classes = trace_.classes_by_voyage();
+  std::map<std::string_view, std::uint64_t> suites_of;  // by voyage; an earlier replay may have opened them all
+  for (const auto& [voyage, suite_class] : classes) suites_of[voyage] += capacities_.of(suite_class);
 
   std::map<std::string, std::set<std::string>> existing;  // by voyage: the classes whose size --capacity names
   std::vector<Bytes> again;  // sent one by one, because a voyage with more classes costs more work
@@ -127,7 +102,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
     }
     for (std::uint64_t work = 0; next != classes.end() && bundle.size() < kOpensPerRequest; ++next) {
       const auto& [voyage, suite_class] = *next;
-      const std::uint32_t suites = capacity_of(suite_class);
+      const std::uint32_t suites = capacities_.of(suite_class);
       work += booking::work_to_open(suites, suites_of[voyage]);
       if (work > kMaxExtraWork) break;
       bundle.push_back(booking::encode(booking::Open{voyage, suite_class, suites, {}}));
@@ -141,7 +116,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
       const auto* const open = command ? std::get_if<booking::Open>(&*command) : nullptr;
       if (result->reason == booking::Reason::too_much_at_once && bundle.size() > 1) again.push_back(bundle[i]);
       else if (result->reason != booking::Reason::voyage_exists || open == nullptr) throw cannot_open(result->reason);
-      else if (given_capacity(open->suite_class)) existing[open->voyage].insert(open->suite_class);
+      else if (capacities_.given(open->suite_class)) existing[open->voyage].insert(open->suite_class);
       else has_classes_of_unknown_size_ = true;
     }
   }
@@ -150,21 +125,18 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   });
 }
 
-void TraceReplay::run(const std::vector<TraceEvent>& events) {
-  std::vector<TraceQueue> queues(desks_.size());
-  for (const TraceEvent& event : events) {
-    const std::uint32_t suites =
-        has_classes_of_unknown_size_ ? booking::kMaxSuitesPerClass : capacity_of(event.suite_class);
-    queues[desk_of(event.booking, desks_.size())].push(event, suites);
-  }
+void TraceReplay::run() {
+  std::vector<Share> shares(desks_.size());
+  for (std::uint32_t i = 0; i < trace_.size(); ++i)
+    shares[desk_of(trace_.booking_of(i), desks_.size())].unqueued.push_back(i);
   started_ = finished_ = ClientProxy::Clock::now();
-  std::size_t left = events.size();
+  std::size_t left = trace_.size();
   ProgressLine progress("commands", left);
   // Give up after as many timeouts in a row as there can be requests in flight: later requests would time out too.
   const std::uint64_t max_unanswered = std::uint64_t{arguments_.outstanding} * desks_.size();
   while (left > 0 && !was_interrupted() && unanswered_ < max_unanswered) {
     for (std::size_t d = 0; d < desks_.size(); ++d) {
-      while (desks_[d]->outstanding() < arguments_.outstanding && send_bundle(*desks_[d], queues[d], left)) {
+      while (desks_[d]->outstanding() < arguments_.outstanding && send_bundle(*desks_[d], shares[d], left)) {
       }
     }
     poll_clients(clients_);
@@ -178,7 +150,13 @@ const LoadTotals& TraceReplay::settle() {
   return totals_;
 }
 
-bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left) {
+bool TraceReplay::send_bundle(ClusterClient& desk, Share& share, std::size_t& left) {
+  TraceQueue& queue = share.queue;
+  for (; !share.unqueued.empty() && queue.wants_more(arguments_.bundle); share.unqueued.pop_front()) {
+    const TraceEvent event = trace_.event(share.unqueued.front());
+    queue.push(event, has_classes_of_unknown_size_ ? booking::kMaxSuitesPerClass : capacities_.of(event.suite_class));
+  }
+
   TraceQueue::Bundle bundle = queue.take(arguments_.bundle);
   const std::size_t size = bundle.size();
   if (size == 0) return false;

@@ -1,29 +1,30 @@
 // Sends a booking trace to a live group, and counts the outcomes. Progress goes to stderr.
 #pragma once
 
-#include "bench/live/booking_trace.hpp"
+#include "bench/live/capacities.hpp"
 #include "bench/live/load.hpp"
+#include "bench/live/trace_queue.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
 struct ReplayArguments {
   std::string trace, capacity;
+  std::vector<std::string> columns;
   std::uint32_t desks = 8, bundle = 1, outstanding = 1;
 };
 
-// Reads "A=60,D=20,default=6". Throws UserError.
-std::map<std::string, std::uint32_t> parse_capacities(const std::string& text);
-
 class TraceReplay {
  public:
-  TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
+  // `arguments` and `trace` must outlive the replay.
+  TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments,
+              const Trace& trace, Capacities capacities);
 
   // Opens every (voyage, class) of the trace. Returns false if a request got no answer. Throws UserError if a class
   // cannot be opened, or exists with another size than --capacity gives it.
-  bool open_voyages(const std::vector<TraceEvent>& events);
+  bool open_voyages();
 
-  void run(const std::vector<TraceEvent>& events);
+  void run();
 
   // Returns the totals; call it after the last send. Commands in flight count as unknown, because they may still run.
   const LoadTotals& settle();
@@ -31,23 +32,25 @@ class TraceReplay {
 
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
-  static constexpr std::uint32_t kDefaultCapacity = 10;
 
-  std::optional<std::uint32_t> given_capacity(const std::string& suite_class) const;
-  std::uint32_t capacity_of(const std::string& suite_class) const {
-    return given_capacity(suite_class).value_or(kDefaultCapacity);
-  }
+  // One client's share of the trace. Only its next commands are encoded, so that a long trace takes little memory.
+  struct Share {
+    std::deque<std::uint32_t> unqueued;  // indexes into the trace
+    TraceQueue queue;
+  };
+
   // Sends one request as the operator, and waits for its results. Returns nothing if it got none.
   std::optional<std::vector<Bytes>> ask(std::vector<Bytes> commands);
   // Compares these classes of an open voyage with --capacity. It returns and throws like open_voyages().
   bool check_capacities(const std::string& voyage, const std::set<std::string>& classes);
   void count(const RequestOutcome& outcome, std::size_t sent);
-  // Sends the queue's next commands as one request. Returns false if none may be sent now.
-  bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
+  // Sends the share's next commands as one request. Returns false if none may be sent now.
+  bool send_bundle(ClusterClient& desk, Share& share, std::size_t& left);
 
   std::chrono::milliseconds timeout_;
   const ReplayArguments& arguments_;
-  const std::map<std::string, std::uint32_t> capacities_;
+  const Trace& trace_;
+  const Capacities capacities_;
   bool has_classes_of_unknown_size_ = false;  // they were open already, and --capacity does not name them
   std::shared_ptr<ClientIo> io_;
   ClusterClient operator_;

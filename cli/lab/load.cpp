@@ -124,26 +124,27 @@ CommandResult load_command(const GlobalOptions& options, const LoadArguments& a)
 }
 
 // Returns why the replay has left out commands, if it has.
-std::optional<Gap> send_trace(TraceReplay& run, const std::vector<TraceEvent>& events, const ClusterDir& cluster) {
+std::optional<Gap> send_trace(TraceReplay& run, std::size_t commands, const ClusterDir& cluster) {
   const auto unsent = [&](const std::string& why) {
     return Gap{"unsent", (was_interrupted() ? "interrupted" : why) + "; unsent commands are left out"};
   };
   const std::string status = command_for(cluster.dir, "status");
   try {
-    if (!run.open_voyages(events))
+    if (!run.open_voyages())
       return unsent("the group did not answer in time when the voyages were opened; see: " + status);
-    run.run(events);
+    run.run();
   } catch (const UserError& error) {  // still report the results so far
     return unsent(error.what());
   }
-  if (run.settle().commands == events.size()) return std::nullopt;
+  if (run.settle().commands == commands) return std::nullopt;
   return unsent("the group has stopped answering; see: " + status);
 }
 
 CommandResult replay(const GlobalOptions& options, const ReplayArguments& arguments) {
-  const CsvFile file = read_csv(arguments.trace, kMaxTraceBytes, [](const CsvFile& start) { read_trace(start); });
-  const std::vector<TraceEvent> events = read_trace(file);
-  parse_capacities(arguments.capacity);  // report a mistake before anything is sent
+  const Capacities capacities(arguments.capacity);
+  const TraceOptions reading{parse_column_headings(arguments.columns), bench::unique_prefix("stay")};
+  const Trace trace(CsvReader(arguments.trace, kMaxTraceBytes), reading);
+  capacities.expect_only(trace.classes());
   const ClusterDir cluster = open_cluster(options.cluster());
   std::uint32_t desks = 0;
   for (const auto& [id, client] : cluster.config.clients) desks += client.role != ClientRole::operator_role;
@@ -151,6 +152,8 @@ CommandResult replay(const GlobalOptions& options, const ReplayArguments& argume
     throw user_error("--desks {}: this cluster has {}; create a larger one with 'breakwater init --desks N'",
                      arguments.desks, plural(desks, "desk"));
   }
+
+  if (!trace.doubt_about_order().empty()) warn("{}", trace.doubt_about_order());
 
   catch_interrupts();
   if (is_stopped(cluster)) {
@@ -160,10 +163,15 @@ CommandResult replay(const GlobalOptions& options, const ReplayArguments& argume
   }
 
   prefer_throughput();
-  TraceReplay run(cluster, options.timeout_or(60), arguments);
-  const std::optional<Gap> unsent = send_trace(run, events, cluster);
+  TraceReplay run(cluster, options.timeout_or(60), arguments, trace, capacities);
+  const std::optional<Gap> unsent = send_trace(run, trace.size(), cluster);
   const LoadTotals& totals = run.settle();
   CommandResult result = load_result(totals, run.seconds());
+  if (trace.has_stays() && totals.commands > 0) {
+    result.json["id_prefix"] = reading.stay_id_prefix;
+    result.text.add("The stays have the ids {0}1 to {0}{1}, in the file's order.", reading.stay_id_prefix,
+                    trace.size());
+  }
   if (unsent) result.gaps.push_back(*unsent);
   return result;
 }
@@ -186,6 +194,9 @@ void describe_replay_command(Subcommand command, const GlobalOptions& options) {
           "trace", a->trace,
           "a CSV file with the columns date,action,voyage,class,booking or the columns booked,arrival,nights,class")
       .required();
+  command.add_repeatable(
+      "--column", a->columns,
+      "COLUMN=HEADING: the file's own name of a column, such as arrival=Check-in; departure can stand for nights");
   command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
   command.add_option("--bundle", a->bundle, "how many commands a client sends in one request")
       .range(1u, kMaxCommandsPerRequest)

@@ -17,8 +17,8 @@ bool RegionOptions::are_given() const {
 }
 
 scenario::Regions RegionOptions::read(std::size_t replicas, const std::string& why) const {
-  const CsvFile matrix = read_csv(file);
-  const std::vector<std::string> known = scenario::regions_in(matrix);
+  const RoundTrips matrix(file);
+  const std::vector<std::string>& known = matrix.regions();
   const std::vector<std::string>& place = by_replica.empty() && known.size() == replicas ? known : by_replica;
   if (place.size() == replicas) return scenario::read_regions(matrix, place, client.empty() ? place.front() : client);
 

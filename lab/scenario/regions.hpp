@@ -1,15 +1,13 @@
 // Places a group in geographic regions, by a matrix of the round trips between them.
 #pragma once
 
-#include "lab/csv/csv_file.hpp"
+#include "lab/csv/round_trips.hpp"
 #include "lab/injection/link_state.hpp"
 
 namespace breakwater::scenario {
 
 // Where the replicas and the clients are. Several may share a region.
 struct Regions {
-  static constexpr double kMaxRoundTripMs = 10'000;
-
   std::vector<std::string> names;
   std::vector<std::vector<double>> round_trip_ms;  // [from][to], as `names`; the diagonal is within a region
   std::vector<std::size_t> of_replicas;            // indexes into `names`, like the next field
@@ -25,12 +23,8 @@ struct Regions {
   Delays delays() const;
 };
 
-// The first line of a matrix has any label, and then the regions. Each other line has a region, and then its round
-// trips in milliseconds. Returns the regions of the first line. Throws UserError if there are none.
-std::vector<std::string> regions_in(const CsvFile& matrix);
-
 // Puts each replica into its region of `place`, which must not be empty. Only the cells between the regions in use must
-// be valid, and those on the diagonal may be empty. Throws UserError with the file, the line and the fix.
-Regions read_regions(const CsvFile& matrix, const std::vector<std::string>& place, const std::string& clients);
+// be valid. Throws UserError with the file, the line and the fix.
+Regions read_regions(const RoundTrips& matrix, const std::vector<std::string>& place, const std::string& clients);
 
 }  // namespace breakwater::scenario

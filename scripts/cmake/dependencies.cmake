@@ -17,6 +17,9 @@ find_package(Boost 1.74 CONFIG REQUIRED)
 find_path(DYGRAPHS dygraph.min.js REQUIRED
           PATHS /usr/share/javascript/dygraphs ${CMAKE_CURRENT_LIST_DIR}/../../build/tools/node_modules/dygraphs/dist)
 
+if(BREAKWATER_LAB)
+  pkg_check_modules(BREAKWATER_UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
+endif()
 if(BREAKWATER_LIBPQ)
   pkg_check_modules(BREAKWATER_PQ IMPORTED_TARGET libpq)
 endif()

@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 #include <cmath>
+#include <set>
 
 #include "bench/floor.hpp"
 #include "pbft/descriptor.hpp"
@@ -24,7 +25,7 @@ Delays on_a_line(const std::vector<double>& replicas, double client) {
 }
 
 Delays delays_in(const std::string& csv, const std::vector<std::string>& place, const std::string& clients) {
-  return scenario::read_regions(parse_csv(csv, "test.csv"), place, clients).delays();
+  return scenario::read_regions(RoundTrips(CsvReader::of_text(csv, "test.csv")), place, clients).delays();
 }
 
 BOOST_AUTO_TEST_SUITE(regions)
@@ -41,6 +42,64 @@ BOOST_AUTO_TEST_CASE(only_the_cells_in_use_must_be_valid) {
                              ",a (1),b,\na (1),0.0,20,\nb,22,0.0,\n",                        // a comma at each end
                              "to;b;\"a (1)\"\r\nb;-;22,0\r\n\"a (1)\";20 ms;-"})             // a German spreadsheet
     BOOST_TEST(delays_in(matrix, {"a (1)", "b"}, "b").between == expected, matrix);
+}
+
+BOOST_AUTO_TEST_CASE(each_form_of_a_table_gives_the_same_round_trips) {
+  for (const char* table :
+       {"Round trips, in ms\n\nregion,paris,tokyo\nparis,,1200.5\ntokyo,1200.5,\nMeasured in May\n",
+        "sep=;\nREGION ; PARIS ; TOKYO \nparis;0;1200,5\ntokyo;1.200,5;0\n",
+        ",,\n,region,paris,tokyo\n,paris,-,\"1,200.5\"\n,tokyo,1.2005e3,-\n",
+        "\"paris\"\t\"tokyo\"\n\"paris\"\t0\t1200,5\n\"tokyo\"\t1200,5\t0\n",  // R's write.table()
+        ",region,paris,tokyo\n0,paris,0,1200.5\n1,tokyo,1200.5,0\n",           // pandas
+        "from,to,ms\nparis,tokyo,1200.5\n", "Pairs\nsite 1|site 2|time\nparis|tokyo|1200.5 ms\ntokyo|paris|1200.5 ms\n",
+        "paris,tokyo,1200.5\n", "RTT;Hops;To;From\n1200,5;9;tokyo;paris\n"}) {
+    BOOST_TEST_CONTEXT(table) {
+      const RoundTrips trips(CsvReader::of_text(table, "test.csv"));
+      BOOST_TEST(std::set(trips.regions().begin(), trips.regions().end()) == (std::set<std::string>{"paris", "tokyo"}));
+      BOOST_TEST(trips.region_named("Paris") == "paris");
+      BOOST_TEST(trips.between("paris", "tokyo") == 1200.5);
+      BOOST_TEST(trips.between("tokyo", "paris") == 1200.5);
+      BOOST_TEST(trips.between("tokyo", "tokyo") == 0);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_pair_may_have_its_own_way_back) {
+  const Delays delays = delays_in("from,to,ms\na,b,20\nb,a,40\n", {"a", "b"}, "a");
+  BOOST_TEST(delays.between == (std::vector<std::vector<double>>{{0, 10}, {20, 0}}));
+}
+
+BOOST_AUTO_TEST_CASE(a_separator_between_quotes_is_text) {
+  const Delays delays =
+      delays_in("\"\";\"a, b, c\";\"d, e\"\n\"a, b, c\";0;2\n\"d, e\";4;0\n", {"a, b, c", "d, e"}, "d, e");
+  BOOST_TEST(delays.between == (std::vector<std::vector<double>>{{0, 1}, {2, 0}}));
+}
+
+BOOST_AUTO_TEST_CASE(the_other_cells_tell_whether_a_mark_is_decimal) {
+  const auto round_trip = [](const char* table) { return RoundTrips(CsvReader::of_text(table, "")).between("a", "b"); };
+  BOOST_TEST(round_trip(",a,b\na,0,1.250\nb,2,0") == 1.25);
+  BOOST_TEST(round_trip(";a;b\na;0;1,250\nb;2;0") == 1.25);
+  BOOST_TEST(round_trip(";a;b\na;0;1.250\nb;2.5;0") == 1.25);
+  BOOST_TEST(round_trip(";a;b\na;0;1.250\nb;2,5;0") == 1250);
+  BOOST_TEST(round_trip(",a,b\na,0,\"1,250\"\nb,2.5,0") == 1250);
+}
+
+BOOST_AUTO_TEST_CASE(an_ambiguous_table_is_refused) {
+  const std::pair<const char*, const char*> kRefusals[] = {
+      {";a;b\na;0;1.250\nb;2;0", ":2: '1.250' is ambiguous"},
+      {",a,b\na,0,\"1,250\"\nb,2,0", ":2: '1,250' is ambiguous"},
+      {"from,to,ms\na,b,1\na,b,2\n", ":3: line 2 has another round trip between a and b"},
+      {"from,to,ms\na,b,1\nB,a,2\n", ":3: the region 'B' differs from 'b' in line 2"},
+      {"from,to,ms\na,c,1\nb,c,2\n", ":3: the round trip from a to b is missing"},
+      {"from,to,min,max\na,b,1,2\n", ":1: it is not clear which column"},
+      {"from,to,seconds\na,b,0.1\n", ":1: the column 'seconds' is not in milliseconds"},
+      {"from,to,ms\na,b,1,5\n", ":2: this line has more cells"}};
+  for (const auto& [table, what] : kRefusals) {
+    BOOST_TEST_CONTEXT(table) {
+      BOOST_CHECK_EXCEPTION(delays_in(table, {"a", "b"}, "a"), UserError,
+                            [&](const UserError& error) { return std::string(error.what()).contains(what); });
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(equal_links_cost_raft_two_round_trips_and_pbft_two_and_a_half) {

@@ -1,9 +1,14 @@
 """`replay` with a bad trace, without a group, and when it is interrupted."""
 
 import json
+import os
+import pathlib
+import re
 import signal
+import subprocess
+import unittest
 
-from rig import Cluster, ClusterTest, wait_until
+from rig import PROGRAM, Cluster, ClusterTest, wait_until
 from rig.refusal import expect_refusal
 from rig.replay import Replay, executed, slots_of
 
@@ -42,6 +47,49 @@ class Replays(ClusterTest):
                 expect_refusal(
                     self.cluster.run("replay", self.trace, "--desks", 1, expect=None), f"{self.trace}{place}"
                 )
+
+    def test_a_capacity_must_name_a_class_of_the_file(self):
+        self.trace.write_text(HEADER + "2030-01-01,reserve,V,Deluxe,1\n")
+        for capacity, words in (
+            ("deluxe=2", "no class 'deluxe'; write it as the file does: 'Deluxe'"),
+            ("Deluxe=2,Inside=1", "no class 'Inside'; leave it out, or choose from default, Deluxe"),
+            ("Deluxe=2,Deluxe=3", "names 'Deluxe' twice"),
+        ):
+            expect_refusal(self.cluster.run("replay", self.trace, "--capacity", capacity, expect=None), words)
+
+    def test_the_stays_of_each_replay_get_ids_of_their_own(self):
+        self.cluster.start()
+        self.trace.write_text("Booked,Check-in,Departure,Class\n2030-01-01,2030-03-04,2030-03-06,Deluxe\n")
+        replay = (
+            "replay",
+            self.trace,
+            "--desks",
+            1,
+            "--column",
+            "arrival=Check-in",
+            "--capacity",
+            "default=9, Deluxe = 2",
+        )
+        results = [self.cluster.ask(*replay) for _ in range(3)]
+        self.assertEqual([result["refused"] for result in results], [{}, {}, {"sold_out": 1}])
+        suites = self.cluster.ask("book", "show", "--voyage", "2030-03-05")["result"]["suites"]
+        self.assertEqual([suite["booking"] for suite in suites], [result["id_prefix"] + "1" for result in results[:2]])
+
+    @unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "a sanitizer takes memory of its own")
+    def test_a_million_lines_take_little_memory(self):
+        """The file alone is larger than the limit. Its order is mixed, so that it must be sorted."""
+        self.cluster.start()
+        with self.trace.open("w") as out:
+            out.write(HEADER.replace("\n", ",note\n"))
+            out.writelines(f"2030-01-{1 + n % 28},reserve,V,C,booking-{n},{'x' * 250}\n" for n in range(1_000_000))
+        words = [PROGRAM, "replay", self.trace, "--desks", "1", "--dir", self.cluster.dir]
+        with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as replay:
+            try:
+                wait_until(lambda: executed(self.cluster) >= 10, "it books")
+                status = pathlib.Path(f"/proc/{replay.pid}/status").read_text()
+            finally:
+                replay.kill()
+        self.assertLess(int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]), 250 << 10)
 
     def test_it_books_nothing_into_a_class_of_another_size_than_it_was_told(self):
         self.cluster.start()

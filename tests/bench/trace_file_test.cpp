@@ -1,50 +1,55 @@
 // Booking traces: what is read, and that each fault is named by file and line.
 #include "bench/live/booking_trace.hpp"
 
+#include <fmt/format.h>
+
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
-#include <fstream>
 
 #include "sdk/config/user_error.hpp"
 #include "tests/support/assertions.hpp"
-#include "tests/support/scratch.hpp"
 
 namespace breakwater::trace_file_test {
 namespace {
-
-namespace fs = std::filesystem;
 
 const std::string kHeader = "date,action,voyage,class,booking\n";
 const std::string kGood = "2026-01-02,reserve,V1,Inside,7\n";
 const std::string kStays = "booked,arrival,nights,class\n";
 
-// A temporary trace file.
-class Trace {
- public:
-  explicit Trace(const std::string& text) { std::ofstream(path(), std::ios::binary) << text; }
-  fs::path path() const { return dir_.path() / "trace.csv"; }
+Trace trace_of(const std::string& text, const std::vector<std::string>& columns = {}) {
+  return {CsvReader::of_text(text, "trace.csv"), {parse_column_headings(columns), "s-"}};
+}
 
- private:
-  testing::Scratch dir_;
-};
+std::vector<TraceEvent> events_of(const std::string& text, const std::vector<std::string>& columns = {}) {
+  const Trace trace = trace_of(text, columns);
+  std::vector<TraceEvent> events;
+  for (std::size_t i = 0; i < trace.size(); ++i) events.push_back(trace.event(i));
+  return events;
+}
 
-// Returns the error without the file's name. The error must contain that name.
-std::string fault_of(const std::string& text) {
-  const Trace trace(text);
+// Returns the error without the file's name.
+std::string fault_of(const std::string& text, const std::vector<std::string>& columns = {}) {
   try {
-    read_trace(read_csv(trace.path()));
+    trace_of(text, columns);
   } catch (const UserError& error) {
     const std::string what = error.what();
-    BOOST_REQUIRE(what.starts_with(trace.path().string()), what);
-    return what.substr(trace.path().string().size());
+    return what.starts_with("trace.csv") ? what.substr(what.find(':')) : what;
   }
   return "none";
 }
 
+// Returns the ids in the order of sending. Each has one letter.
+std::string order_of(const std::vector<std::pair<std::string, std::string>>& dates_and_ids) {
+  std::string text = kHeader, order;
+  for (const auto& [date, id] : dates_and_ids) text.append(date).append(",reserve,V,C,").append(id) += '\n';
+  for (const TraceEvent& event : events_of(text)) order += event.booking;
+  return order;
+}
+
 BOOST_AUTO_TEST_SUITE(trace_file)
 
-const std::string kEvents = kHeader + "2026-01-02,reserve,V1,Inside,7\n" + ",confirm,V1,Inside,7\n" +
+const std::string kEvents = kHeader + "2026-01-02,reserve,V1,Inside,7\n" + "2026-01-02,confirm,V1,Inside,7\n" +
                             "2026-01-03,cancel,V\xc3\xa9,Deck 9,Ab-0.7_z\n";
 
 std::string with_crlf(const std::string& text) {
@@ -57,14 +62,20 @@ std::string with_crlf(const std::string& text) {
 const std::string kSpellings[] = {
     kEvents,
     "\"\",\"date\",\"action\",\"voyage\",\"class\",\"booking\"\n\"1\",2026-01-02,\"reserve\",\"V1\",\"Inside\",7\n"
-    "\"2\",,\"confirm\",\"V1\",\"Inside\",7\n\"3\",2026-01-03,\"cancel\",\"V\xc3\xa9\",\"Deck 9\",\"Ab-0.7_z\"\n",
-    "\nbooking; class; voyage; action; date\n7; Inside; V1; reserve; d;\n\n7;Inside;V1;confirm;\n"
-    "Ab-0.7_z;Deck 9;V\xc3\xa9;cancel;d",
+    "\"2\",2026-01-02,\"confirm\",\"V1\",\"Inside\",7\n\"3\",2026-01-03,\"cancel\",\"V\xc3\xa9\",\"Deck "
+    "9\",\"Ab-0.7_z\"\n",
+    "\nbooking; class; voyage; action; date\n7; Inside; V1; reserve; 2026-01-02;\n\n7;Inside;V1;confirm;2026-01-02\n"
+    "Ab-0.7_z;Deck 9;V\xc3\xa9;cancel;2026-01-03",
+    "Bookings, of January; all,,,,\n,,,,\n DATE ,Action,Voy age,CLASS,Booking\n1/2/2026 9:00 "
+    "AM,Reserve,V1,Inside\u00A0,7\n"
+    ",,,,\n1/2/2026 1:00 PM,CONFIRM,V1,Inside,7\n1/13/2026,Cancel,V\u00E9,Deck 9,Ab-0.7_z\nTotal:,3,,,\n",
+    "sep=~\rdate~action~voyage~class~booking\r13.1.26~cancel~V\u00E9~Deck 9~Ab-0.7_z\r2.1.26~confirm~V1~Inside~7\r"
+    "date~action~voyage~class~booking\r2.1.26~reserve~V1~Inside~7\r",
+    "\uFEFF" + kEvents,
     with_crlf(kEvents)};
 
 BOOST_DATA_TEST_CASE(a_good_file_is_read_in_order, kSpellings, text) {
-  const Trace trace(text);
-  const std::vector<TraceEvent> events = read_trace(read_csv(trace.path()));
+  const std::vector<TraceEvent> events = events_of(text);
   BOOST_REQUIRE(events.size() == 3u);
   const booking::Reserve reserve{{{"V1"}, std::nullopt, "Inside"}, "7"};
   BOOST_TEST(events[0].command == booking::Command(reserve));
@@ -79,24 +90,80 @@ BOOST_DATA_TEST_CASE(a_good_file_is_read_in_order, kSpellings, text) {
 }
 
 BOOST_AUTO_TEST_CASE(a_stay_reserves_one_voyage_for_each_night) {
-  const Trace trace(kStays + "2015-04-03,2016-02-28,3,A\n" + "2015-04-03,2016-12-31,128,B\n");
-  const std::vector<TraceEvent> events = read_trace(read_csv(trace.path()));
+  const auto events = events_of(kStays + "2015-04-03,2016-02-28,3,A\n" + "2015-04-03,2016-12-31,128,B\n");
   BOOST_REQUIRE(events.size() == 2u);
-  const booking::Reserve first{{{"2016-02-28", "2016-02-29", "2016-03-01"}, std::nullopt, "A"}, "1"};
+  const booking::Reserve first{{{"2016-02-28", "2016-02-29", "2016-03-01"}, std::nullopt, "A"}, "s-1"};
   BOOST_TEST(events[0].command == booking::Command(first));
-  BOOST_TEST(events[1].booking == "2");
+  BOOST_TEST(events[1].booking == "s-2");
   BOOST_TEST(events[1].voyages.size() == 128u);
   BOOST_TEST(events[1].voyages.back() == "2017-05-07");
 }
 
-BOOST_AUTO_TEST_CASE(a_header_alone_is_a_trace_of_nothing) {
-  const Trace trace(kHeader);
-  BOOST_TEST(read_trace(read_csv(trace.path())).empty());
+BOOST_AUTO_TEST_CASE(each_form_of_a_stay_gives_the_same_command) {
+  const std::pair<std::string, std::vector<std::string>> kForms[] = {
+      {kStays + "2030-01-01,2030-03-31,2.0,A", {}},
+      {"booked;arrival;nights;class\n01.01.2030 11:02;31.03.2030;2,0;A", {}},
+      {kStays + "2030-01-01,2030-03-31T23:30:00-05:00,2,A", {}},
+      {"booked,arrival,departure,class\n1/1/2030,3/31/2030 3:00 PM,4/2/2030 10:00 AM,A", {}},
+      {"booked,arrival,nights,departure,class\n2030-01-01,2030-03-31,2,Hamburg,A", {}},
+      {"Check-in,Check out,nights,Room\n31 Mar 2030,2 Apr 2030,9,A",
+       {"booked=Check-in", "Arrival=check-in", "departure=Check out", "class=Room"}}};
+  const booking::Reserve stay{{{"2030-03-31", "2030-04-01"}, std::nullopt, "A"}, "s-1"};
+  for (const auto& [text, columns] : kForms)
+    BOOST_TEST(events_of(text, columns).at(0).command == booking::Command(stay), text);
 }
 
-BOOST_AUTO_TEST_CASE(a_byte_order_mark_is_passed_over) {
-  const Trace trace("\xef\xbb\xbf" + kHeader + kGood);
-  BOOST_TEST(read_trace(read_csv(trace.path())).size() == 1u);
+BOOST_AUTO_TEST_CASE(a_header_alone_is_a_trace_of_nothing) { BOOST_TEST(events_of(kHeader).empty()); }
+
+BOOST_AUTO_TEST_CASE(lines_are_sent_by_date_and_ties_follow_the_file) {
+  BOOST_TEST(order_of({{"2030-01-01", "a"}, {"2030-01-01", "b"}, {"2030-01-01", "c"}}) == "abc");
+  BOOST_TEST(order_of({{"2030-01-02", "c"}, {"2030-01-01", "b"}, {"2030-01-01", "a"}}) == "abc");
+  BOOST_TEST(order_of({{"2030-01-02", "b"}, {"2030-01-03", "d"}, {"2030-01-01", "a"}, {"2030-01-02", "c"}}) == "abcd");
+  BOOST_TEST(order_of({{"2030-01-01 10:00", "b"}, {"2030-01-01 9:00", "a"}, {"2030-01-01 1:00 pm", "c"}}) == "abc");
+  BOOST_TEST(order_of({{"2029-12-31T23:45Z", "b"}, {"2030-01-01T00:30+01:00", "a"}, {"1893456000", "c"}}) == "abc");
+}
+
+BOOST_AUTO_TEST_CASE(a_stay_keeps_its_number_when_the_lines_are_sorted) {
+  const auto events = events_of(kStays + "2030-01-02,2030-03-01,1,A\n2030-01-01,2030-03-02,1,A\n");
+  BOOST_TEST(events.at(0).booking == "s-2");
+  BOOST_TEST(events.at(0).voyages.at(0) == "2030-03-02");
+}
+
+BOOST_AUTO_TEST_CASE(an_order_that_puts_a_confirmation_before_its_reservation_is_doubted) {
+  const std::string later = "2030-01-02,reserve,V,C,b\n", reserve = "2030-01-01,reserve,V,C,a\n",
+                    confirm = "2030-01-01,confirm,V,C,a\n";
+  BOOST_TEST(trace_of(kHeader + later + reserve + confirm)
+                 .doubt_about_order()
+                 .starts_with("trace.csv:4: in the order of the dates, this line confirms booking a before line 3"));
+  BOOST_TEST(trace_of(kHeader + later + confirm + reserve).doubt_about_order().empty());
+  BOOST_TEST(trace_of(kHeader + confirm + reserve + later).doubt_about_order().empty());
+}
+
+BOOST_AUTO_TEST_CASE(names_that_differ_only_in_spelling_are_refused_with_both_lines) {
+  const std::pair<std::string, std::string> kTwins[] = {{"Deluxe", "deluxe"},
+                                                        {"Sea view", "Seaview"},
+                                                        {"Sea view", "Sea\u00A0view"},
+                                                        {"\u00C9t\u00E9", "\u00E9t\u00E9"},
+                                                        {"C\u00F4te", "Co\u0302te"}};
+  for (const auto& [one, other] : kTwins) {
+    const std::string both = fmt::format("'{}' differs from '{}' in line 2", other, one);
+    const std::string classes =
+        fmt::format("{0}2030-01-01,reserve,V,{1},1\n2030-01-01,cancel,V,{2},1", kHeader, one, other);
+    const std::string voyages =
+        fmt::format("{0}2030-01-01,reserve,{1},C,1\n2030-01-01,cancel,{2},C,1", kHeader, one, other);
+    BOOST_TEST(fault_of(classes).starts_with(":3: the class " + both), fault_of(classes));
+    BOOST_TEST(fault_of(voyages).starts_with(":3: the voyage " + both), fault_of(voyages));
+  }
+  BOOST_TEST(trace_of(kHeader + "2030-01-01,reserve,V,Cote,1\n2030-01-01,reserve,V,C\u00F4te,2").classes().size() ==
+             2u);
+}
+
+BOOST_AUTO_TEST_CASE(a_wrong_column_option_is_refused) {
+  BOOST_TEST(fault_of(kStays, {"arrival"}).starts_with("--column arrival: write COLUMN=HEADING"));
+  BOOST_TEST(fault_of(kStays, {"guest=Name"}).starts_with("--column guest=Name: no trace has guest"));
+  BOOST_TEST(fault_of(kStays, {"nights=N", "action=A"}).contains("no trace has action and nights"));
+  BOOST_TEST(fault_of(kStays, {"class=A", "class=B"}).starts_with("--column names class twice"));
+  BOOST_TEST(fault_of(kStays, {"arrival=In"}).starts_with(":1: the header lacks the column 'In' (for arrival)"));
 }
 
 struct Fault {
@@ -109,60 +176,49 @@ std::ostream& operator<<(std::ostream& out, const Fault& fault) { return out << 
 const Fault kFaults[] = {
     {"empty", "", ":1: the file is empty"},
     {"another header", "date,action,voyage,suite,booking\n" + kGood,
-     ":1: the first line must name the columns date,action"},
-    {"no header", kGood, ":1: the first line must name"},
-    {"four fields", kHeader + kGood + "d,reserve,V1,7\n", ":3: this line has 4 fields, but the first line has 5"},
-    {"six fields", kHeader + "\n" + "d,reserve,V1,C,7,8\n", ":3: this line has 6 fields"},
-    {"an open quote", kHeader + kGood + "d,reserve,\"V1,C,7\n" + kGood, ":3: a quote opens in this line"},
-    {"no id", kHeader + "d,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
-    {"an id with a blank", kHeader + kGood + kGood + "d,reserve,V1,C,7 7\n", ":4: the booking must be"},
-    {"an id that is too long", kHeader + "d,reserve,V1,C," + std::string(65, '7') + "\n", ":2: the booking must be"},
+     ":1: the header lacks the column class, and has 'date', 'action', 'voyage', 'suite' and 'booking'; "},
+    {"a header below a title", "Stays\n\nbooked;Check-in;class\n",
+     ":3: the header lacks the columns arrival and nights (or departure)"},
+    {"a column twice", "booked,arrival,nights,class,Class\n", ":1: 'class' names two columns"},
+    {"a header among the lines", kGood + kHeader + kGood,
+     ":1: this line looks like a booking, but the header is in line 2"},
+    {"no date", kHeader + kGood + ",confirm,V1,Inside,7\n", ":3: date must be a date, but is empty"},
+    {"a departure too early", "booked,arrival,departure,class\n2030-01-01,2030-02-01,2030-02-01,A",
+     ":2: the departure, 2030-02-01, is not after"},
+    {"a departure too late", "booked,arrival,departure,class\n2030-01-01,2030-02-01,2031-02-01,A",
+     ":2: this stay has 365 nights"},
+    {"no header", kGood, ":1: no line names the columns date,action"},
+    {"four fields", kHeader + kGood + "2026-01-02,reserve,V1,7\n", ":3: this line has 4 fields, but the header has 5"},
+    {"six fields", kHeader + "\n" + "2026-01-02,reserve,V1,C,7,8\n", ":3: this line has 6 fields"},
+    {"an open quote", kHeader + kGood + "2026-01-02,reserve,\"V1,C,7\n" + kGood, ":3: a quote opens in this line"},
+    {"no id", kHeader + "2026-01-02,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
+    {"an id with a blank", kHeader + kGood + kGood + "2026-01-02,reserve,V1,C,7 7\n", ":4: the booking must be"},
+    {"an id that is too long", kHeader + "2026-01-02,reserve,V1,C," + std::string(65, '7') + "\n",
+     ":2: the booking must be"},
     {"a stay of five fields", kStays + kGood, ":2: this line has 5 fields"},
     {"a stay that is too long", kStays + "2016-01-01,2016-02-01,129,A\n",
      ":2: this stay has 129 nights, but the limit is 128; split"},
     {"no night", kStays + "2016-01-01,2016-02-01,0,A\n", ":2: nights must be a whole number from 1 to 128"},
     {"half a night", kStays + "2016-01-01,2016-02-01,1.5,A\n", ":2: nights must be"},
     {"a day that does not exist", kStays + "2016-01-01,2017-02-29,1,A\n", ":2: arrival must be a date"},
-    {"a date with slashes", kStays + "2016-01-01,2017/02/01,1,A\n", ":2: arrival must be a date"},
     {"no day of booking", kStays + ",2017-02-01,1,A\n", ":2: booked must be a date"},
     {"a stay without a class", kStays + "2016-01-01,2017-02-01,1,\n", ":2: the class must be a name"},
-    {"an unknown action", kHeader + "d,hold,V1,C,7\n", ":2: the action must be reserve, confirm or cancel"},
-    {"an action in capitals", kHeader + "d,Reserve,V1,C,7\n", ":2: the action must be"},
-    {"no action", kHeader + "d,,V1,C,7\n", ":2: the action must be"},
-    {"no voyage", kHeader + "d,reserve,,C,7\n", ":2: voyage and class must be names"},
-    {"no class", kHeader + "d,cancel,V1,,7\n", ":2: voyage and class must be names"},
-    {"a class that is too long", kHeader + "d,reserve,V1," + std::string(65, 'c') + ",7\n", ":2: voyage and class"},
-    {"a voyage that is not UTF-8", kHeader + "d,reserve,V\xff,C,7\n", ":2: voyage and class"},
-    {"a line break in quotes", kHeader + "d,reserve,\"V\n1\",C,7\n", ":2: voyage and class"},
-    {"cut within the voyage", kHeader + kGood + "d,reserve,V", ":3: "},
-    {"cut within the action", kHeader + kGood + kGood + "d,res", ":4: "},
+    {"an unknown action", kHeader + "2026-01-02,hold,V1,C,7\n", ":2: the action must be reserve, confirm or cancel"},
+    {"no action", kHeader + "2026-01-02,,V1,C,7\n", ":2: the action must be"},
+    {"no voyage", kHeader + "2026-01-02,reserve,,C,7\n", ":2: the voyage must be a name"},
+    {"no class", kHeader + "2026-01-02,cancel,V1,,7\n", ":2: the class must be a name"},
+    {"a class that is too long", kHeader + "2026-01-02,reserve,V1," + std::string(65, 'c') + ",7\n",
+     ":2: the class must be"},
+    {"a voyage that is not UTF-8", kHeader + "2026-01-02,reserve,V\xff,C,7\n",
+     ":2: the file is not in the encoding UTF-8"},
+    {"a line break in quotes", kHeader + "2026-01-02,reserve,\"V\n1\",C,7\n", ":2: the voyage must be"},
+    {"cut within the voyage", kHeader + kGood + "2026-01-02,reserve,V", ":3: "},
+    {"cut within the action", kHeader + kGood + kGood + "2026-01-02,res", ":4: "},
 };
 
 BOOST_DATA_TEST_CASE(a_fault_is_named_by_file_and_line, kFaults, fault) {
   BOOST_TEST(fault_of(fault.text).starts_with(fault.named), fault_of(fault.text));
 }
-
-BOOST_AUTO_TEST_CASE(quotes_and_backslashes_keep_their_meaning) {
-  const CsvFile file = parse_csv(R"("a, ""b""",c\n,5" deck,"")", "t.csv");
-  BOOST_TEST(file.records.at(0).cells == (std::vector<std::string>{R"(a, "b")", R"(c\n)", R"(5" deck)", ""}));
-}
-
-BOOST_AUTO_TEST_CASE(a_missing_file_is_named) {
-  const fs::path nowhere = fs::temp_directory_path() / "breakwater-no-such-trace.csv";
-  BOOST_CHECK_EXCEPTION(read_csv(nowhere), UserError, [&](const UserError& error) {
-    return std::string(error.what()).starts_with(nowhere.string() + ": cannot be read");
-  });
-}
-
-// Reading this file fails as a broken disk does. What was read must not be accepted as the whole trace.
-BOOST_AUTO_TEST_CASE(a_file_that_cannot_be_read_to_its_end_is_refused) {
-  BOOST_CHECK_EXCEPTION(read_csv("/proc/self/mem"), UserError, [](const UserError& error) {
-    return std::string(error.what()).starts_with("/proc/self/mem: cannot be read completely");
-  });
-}
-
-// A directory opens like a file, and reads as empty.
-BOOST_AUTO_TEST_CASE(a_directory_is_refused) { BOOST_CHECK_THROW(read_csv(fs::temp_directory_path()), UserError); }
 
 BOOST_AUTO_TEST_SUITE_END()
 

@@ -1,5 +1,5 @@
 // What a desk sends of a trace, and in which order.
-#include "bench/live/booking_trace.hpp"
+#include "bench/live/trace_queue.hpp"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

@@ -41,11 +41,12 @@ WRONG_STARTS = [
     (EXPORT, "", "is not an export"),
     (MANIFEST, "", "is not a manifest"),
     (TRACE, "", ":1: this line has more than 64 KiB"),
-    (TRACE, "a line of a log\n" * 30_000, ":1: the first line must name the columns"),
+    (TRACE, "a line of a log\n" * 30_000, ":1: no line names the columns"),
     (TRACE, TRACE_HEADER + "a\n" * 200_000, ":2: this line has 1 field"),
     (RECORDING, "", ":1: this line has more than 32 KiB"),
     (RECORDING, "a line of a log\n" * 30_000, "line 1 is not an event"),
-    (RESULT, "", "is not a JSON object"),
+    (RESULT, "a line of a log\n", "is not a JSON object"),
+    (RESULT, "", "is not in the encoding UTF-8"),
 ]
 
 DEEP_KEY = "a." * 2000 + "a"
@@ -186,21 +187,13 @@ class InputLimits(SharedClusterTest):
             self.run_capped(RESULT, self.write(json.dumps({"version": "1", "cases": cases}))).returncode, 0
         )
 
-    @full_tier
-    def test_a_trace_has_a_limit_on_its_cells(self):
-        line = "d,cancel,V,C,1" + "," * 995 + "\n"
-        self.expect_refused(TRACE, self.write(TRACE_HEADER + line * 100_000), "100,000,000", seconds=60)
-
-    @full_tier
-    def test_a_trace_of_millions_of_lines_is_read(self):
-        lines = (f"2030-01-01,reserve,V1,C,{number}\n" for number in range(2_000_000))
-        done = self.run_capped(TRACE, self.write(TRACE_HEADER + "".join(lines)), memory=4 * GIB, seconds=120)
-        self.assertIn("no replica runs", done.stderr)
+    def test_a_trace_has_a_limit_on_an_open_quote(self):
+        self.expect_refused(TRACE, self.write(TRACE_HEADER + '"' + "a line\n" * 200_000), "more than 1 MiB")
 
     def test_a_trace_has_a_limit_on_its_nights(self):
         stays = "booked,arrival,nights,class\n" + "2030-01-01,2030-02-01,128,C\n" * (20_000_000 // 128 + 1)
         self.expect_refused(TRACE, self.write(stays), "20,000,000 nights")
 
     def test_the_start_of_a_trace_may_end_inside_quotes(self):
-        text = TRACE_HEADER.replace("\n", ",note\n") + 'd,cancel,V,C,1,"' + "a note\n" * 100_000 + '"\n'
+        text = TRACE_HEADER.replace("\n", ",note\n") + '2030-01-01,cancel,V,C,1,"' + "a note\n" * 100_000 + '"\n'
         self.assertIn("no replica runs", self.run_capped(TRACE, self.write(text)).stderr)

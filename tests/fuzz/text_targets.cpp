@@ -39,7 +39,9 @@ bool scenario_toml(ByteView bytes) {
 
 bool trace_csv(ByteView bytes) {
   try {
-    for (const TraceEvent& event : read_trace(parse_csv(as_text(bytes), "trace.csv"))) {
+    const Trace trace(CsvReader::of_text(std::string(as_text(bytes)), "trace.csv"), {});
+    for (std::size_t i = 0; i < trace.size(); ++i) {
+      const TraceEvent event = trace.event(i);
       BW_ASSERT(booking::decode_command(booking::encode(event.command)) == event.command);
     }
     return true;

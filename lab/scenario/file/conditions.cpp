@@ -29,19 +29,19 @@ std::vector<std::string> read_texts(const FileValue& value) {
 }
 
 // Turns the keys `regions` and `round_trips_ms` into the matrix that a CSV file would give.
-CsvFile matrix_in_table(const FileValue& names, const FileValue& rows) {
+RoundTrips matrix_in_table(const FileValue& names, const FileValue& rows) {
   const std::vector<std::string> regions = read_texts(names);
-  CsvFile matrix{"", {{names.node->source().begin.line, regions}}};
-  matrix.records.front().cells.insert(matrix.records.front().cells.begin(), "");
+  std::vector<CsvRecord> records{{names.node->source().begin.line, regions}};
+  records.front().cells.insert(records.front().cells.begin(), "");
   if (rows.items().size() != regions.size()) rows.fail("'round_trips_ms' needs one list for each of 'regions'");
 
   for (const FileValue& row : rows.items()) {
-    CsvRecord record{row.node->source().begin.line, {regions[matrix.records.size() - 1]}};
+    CsvRecord record{row.node->source().begin.line, {regions[records.size() - 1]}};
     for (const FileValue& cell : row.items())
       record.cells.push_back(fmt::format("{}", cell.node->value<double>().value_or(NAN)));
-    matrix.records.push_back(std::move(record));
+    records.push_back(std::move(record));
   }
-  return matrix;
+  return RoundTrips(std::move(records));
 }
 
 std::optional<Regions> read_places(TableReader& table, std::uint32_t replicas, const ParseOptions& options) {
@@ -54,8 +54,8 @@ std::optional<Regions> read_places(TableReader& table, std::uint32_t replicas, c
   if (file && !options.directory) file->fail("no file can be read here; write 'regions' and 'round_trips_ms' instead");
 
   try {
-    const CsvFile matrix = file ? read_csv(*options.directory / file->text()) : matrix_in_table(*names, *rows);
-    const std::vector<std::string> by_replica = place ? read_texts(*place) : regions_in(matrix);
+    const RoundTrips matrix = file ? RoundTrips(*options.directory / file->text()) : matrix_in_table(*names, *rows);
+    const std::vector<std::string> by_replica = place ? read_texts(*place) : matrix.regions();
     if (by_replica.size() != replicas && !options.replicas) {
       table.fail(fmt::format("the group has {}, but {} given; add or correct 'place', with a region for each",
                              plural(replicas, "replica"), plural(by_replica.size(), "region is", "regions are")));
@@ -169,8 +169,7 @@ sim::ClusterOptions simulated_options(const Scenario& scenario) {
 
 Network read_network(TableReader table, const Scenario& scenario, const ParseOptions& options) {
   Network network;
-  network.round_trip_ms =
-      read_count(table, "round_trip_ms", 0, 0, static_cast<std::uint32_t>(Regions::kMaxRoundTripMs));
+  network.round_trip_ms = read_count(table, "round_trip_ms", 0, 0, static_cast<std::uint32_t>(RoundTrips::kMaxMs));
   if (network.round_trip_ms % 2 != 0) table.fail("links delay by whole milliseconds; make the round trip even");
   if (const auto loss = table.find("loss")) network.loss_ppm = loss->share_ppm();
   if (network.loss_ppm == LinkFault::kAllLost) table.fail("nothing would arrive; lower the loss");

@@ -31,6 +31,7 @@ def main():
     expected = booking_oracle.run(events, booking_oracle.capacities(capacity))
     common = ["--dir", cluster, "--json"]
     replayed = ask(program, "replay", trace, "--desks", "1", "--bundle", bundle, "--capacity", capacity, *common)
+    prefix = replayed.get("id_prefix", "")  # the oracle numbers the stays
     differences = []
     if replayed["unknown"] or replayed["commands"] != len(events):
         differences.append(f"answered {replayed['commands']} of {len(events)}, unknown {replayed['unknown']}")
@@ -42,7 +43,7 @@ def main():
         answers = list(pool.map(lambda voyage: ask(program, "book", "show", "--voyage", voyage, *common), voyages))
     for voyage, answer in zip(voyages, answers, strict=True):
         shown = answer["result"]["suites"]
-        occupied = {s["suite"]: [s["booking"], s["state"]] for s in shown if s["state"] != "free"}
+        occupied = {s["suite"]: [s["booking"].removeprefix(prefix), s["state"]] for s in shown if s["state"] != "free"}
         if occupied != expected["occupied"].get(voyage, {}):
             differences.append(f"voyage {voyage}: {occupied}, the oracle says {expected['occupied'].get(voyage, {})}")
     for line in differences[:20]:
