@@ -20,6 +20,7 @@
 #include "crypto/hash/digest.hpp"
 #include "node/os/ports.hpp"
 #include "node/program.hpp"
+#include "sdk/config/suggested_commands.hpp"
 #include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
@@ -39,10 +40,17 @@ void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) 
   or_throw(write_secret_keys(directory / "key", keys));
 }
 
+// CLI11 takes a value such as [::1],[::2] for a list in brackets, and removes its first and its last character.
+std::string given_host(const InitArguments& a, std::uint32_t id) {
+  const std::string& host = a.hosts[id % a.hosts.size()];
+  if (host.contains('[') == host.contains(']')) return host;
+  return host.contains(']') ? '[' + host : host + ']';
+}
+
 // Returns replica `id`'s address. Replicas on one host get consecutive port pairs; the ports are 0 if none were given.
 Member address_in(const InitArguments& a, std::uint32_t id, const std::vector<std::uint16_t>& free = {}) {
   const auto given = [&](std::uint32_t i) {
-    return parse_address(ReplicaId(i), a.hosts.empty() ? "127.0.0.1" : a.hosts[i % a.hosts.size()], "--hosts");
+    return parse_address(ReplicaId(i), a.hosts.empty() ? "127.0.0.1" : given_host(a, i), "--hosts");
   };
   const auto host = [](const Member& m) { return m.host == "localhost" ? "127.0.0.1" : m.host; };
   Member member = given(id);
@@ -102,6 +110,14 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
   if (replicas < engine.min_replicas || replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
                                 engine.min_replicas, kMaxReplicas, engine.size_hint));
+  }
+  for (const std::string& host : a.hosts) {
+    std::error_code unknown;
+    if (!std::filesystem::is_regular_file(host, unknown)) continue;
+    throw UserError(
+        fmt::format("--hosts {0}: that is a file, but this option takes the hosts themselves; for a host of that name, "
+                    "add its port, and for a list, write: --hosts $(cat {1})",
+                    host, shell_word(host)));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
     throw UserError(fmt::format("--hosts names {} hosts for {}; name one for all, or one for each", a.hosts.size(),
