@@ -7,6 +7,7 @@
 
 #include "admin/stores/proof_file.hpp"
 #include "crypto/transport_key.hpp"
+#include "sdk/config/secret_file.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/file_modes.hpp"
 #include "store/files/input_file.hpp"

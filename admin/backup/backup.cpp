@@ -106,7 +106,7 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
 void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file, bool votes) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
   const std::filesystem::path former_dir = path_for_former_store(data_dir);
-  const std::string remedy = fmt::format("; put it aside: mv {} {}", directory.string(), former_dir.string());
+  const std::string remedy = fmt::format("; put it aside: mv {} {}", shell_word(directory), shell_word(former_dir));
   // Forget the old store's write failure, unless the directory or a link exists: it may be a disk that is not mounted.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
   const auto opened = or_throw(open_checked(directory, remedy));

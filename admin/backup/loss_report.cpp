@@ -29,9 +29,7 @@ StoresToExport stores_to_export(SequenceNumber last, const ClusterDir& old) {
     if (own > last) found.ahead.push_back(option);
     if (!own && is_unreadable_copy(old, id, store)) found.unreadable.push_back(option);
   };
-  const auto from = [](const std::filesystem::path& store) {
-    return "--from " + printable(shell_word(store.string()));
-  };
+  const auto from = [](const std::filesystem::path& store) { return "--from " + shell_word(store); };
   for (const ReplicaId id : old.data_dir_ids()) {
     examine(id, old.replica_dir(id) / "store", fmt::format("--id {}", id.value));
     for (const std::filesystem::path& store : former_stores(old.replica_dir(id)).found) examine(id, store, from(store));

@@ -106,10 +106,11 @@ struct FirstStart {
                     shell_word(options.host));
     log.warn(
         "--host or BREAKWATER_HOST says {}, which is not used: the group has this replica at {}, port {}. If the group "
-        "is right, correct the option. If only the port differs, an operator runs 'breakwater group change --move "
-        "{}={}'. For another host, and only if the others have a quorum, stop this replica, and let it join again with "
+        "is right, correct the option. If only the port differs, an operator runs `breakwater group change --move "
+        "{}`. For another host, and only if the others have a quorum, stop this replica, and let it join again with "
         "new keys: {}",
-        options.host, member->host, member->replica_port, id.value, options.host, command_for(cluster.dir, request));
+        options.host, member->host, member->replica_port, shell_word(fmt::format("{}={}", id.value, options.host)),
+        command_for(cluster.dir, request));
   }
 
   // Returns what the replica waits for, or nothing if it can run.

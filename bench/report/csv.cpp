@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "lab/csv/cells.hpp"
+
 namespace breakwater::bench {
 
 using namespace charts;
@@ -94,8 +96,11 @@ constexpr CsvColumn kColumns[] = {{"group", "case/group"},
                                   {"is_other_build", "case/other_build"},
                                   {"other_build_version", "run/against/version"}};
 
-std::string csv_cell(const std::string& text) {
-  if (text.find_first_of(",\"") == std::string::npos) return text;
+// A spreadsheet would run text that begins like a formula, so an apostrophe goes before it. Some also split a line at
+// semicolons. The caller guarantees that `text` is printable().
+std::string csv_cell(std::string text) {
+  if (trimmed(text).find_first_of("=+-@") == 0 && !decimal_number(text)) text.insert(0, "'");
+  if (text.find_first_of(",;\"") == std::string::npos) return text;
   std::string cell = "\"";
   for (const char c : text) cell.append(c == '"' ? 2 : 1, c);
   return cell + '"';

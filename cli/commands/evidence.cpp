@@ -2,6 +2,7 @@
 #include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/named_replicas.hpp"
+#include "core/text/printable.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -81,7 +82,7 @@ CommandResult verify_evidence_files(const std::vector<std::string>& files, const
   std::size_t convicting = 0;
   for (const std::string& file : files) {
     CommandResult verdict = judge_evidence(file, config);
-    text.all += file + ": " + verdict.text.all;
+    text.all += printable(file) + ": " + verdict.text.all;
     verdict.json["file"] = file;
     verdicts.push_back(verdict.json);
     if (verdict.exit_code != kDone) continue;

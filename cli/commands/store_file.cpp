@@ -118,8 +118,7 @@ std::vector<Gap> gaps_of(const ExportFile& file, const Chain& chain, const Writt
   }
   if (written == nullptr) return gaps;
   for (const std::filesystem::path& other : written->unreadable)
-    stale("may be stale: an unreadable copy may have later slots",
-          "also export with --from " + printable(other.string()));
+    stale("may be stale: an unreadable copy may have later slots", "also export with --from " + shell_word(other));
   return gaps;
 }
 

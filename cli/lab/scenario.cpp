@@ -7,6 +7,7 @@
 #include "cli/lab/output/scenario_output.hpp"
 #include "cli/lab/simulator_options.hpp"
 #include "core/text/named_replicas.hpp"
+#include "core/text/printable.hpp"
 #include "lab/live/live_testbed.hpp"
 #include "lab/pages/report.hpp"
 #include "lab/scenario/mutants.hpp"
@@ -51,7 +52,7 @@ CommandResult list_shipped(const GlobalOptions& options) {
 
   text.all = lessons.empty() ? "" : text.all + "\n";
   text.add("attacks:\n{}", attack_lines.all);
-  text.add("play one: {} scenario run NAME --report attack.html", options.program_name);
+  text.add("play one: {} scenario run NAME --report attack.html", shell_word(options.program_name));
   text.add("to edit one, copy it from lab/scenario/attacks/ in the sources, or from");
   text.add("share/doc/breakwater/attacks/ in the unpacked archive or under /usr");
   return {{{"scenarios", attacks}, {"lessons", lessons}}, text};
@@ -114,7 +115,7 @@ scenario::RecordedRun play_once(const scenario::Scenario& played, const Scenario
   if (a.live) {
     scenario::RecordedRun run =
         scenario::play_live(played, {a.keep, !a.report.empty(), a.steps, !a.receipts.empty()},
-                            [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
+                            [](const std::string& line) { std::cerr << "  ... " << printable(line) << "\n"; });
     sync_tree(a.keep);
     sync_tree(a.steps);
     return run;
@@ -219,7 +220,8 @@ CommandResult play_scenario(const GlobalOptions& options, const ScenarioArgument
   if (!a.report.empty()) result.text.add("the report is in {}; open it in a browser", a.report);
   if (a.keep.empty()) return result;
   if (played.mutant.empty())
-    result.text.add("the stopped cluster stays: {} audit --dir {}", options.program_name, a.keep);
+    result.text.add("the stopped cluster stays: {} audit --dir {}", shell_word(options.program_name),
+                    shell_word(a.keep));
   else
     result.text.add(
         "the stopped cluster stays in {}; other commands do not know its mutant, and may misjudge its stores", a.keep);
@@ -300,7 +302,7 @@ CommandResult search_attack(const GlobalOptions& options, const ScenarioArgument
   result.text.add("\nthe search has succeeded: it tried {} candidates, and saved this attack in {}", found.candidates,
                   a.file);
   if (!attack.mutant.empty())
-    result.text.add("see the protocol survive it: breakwater scenario run {} --mutant none", a.file);
+    result.text.add("see the protocol survive it: breakwater scenario run {} --mutant none", shell_word(a.file));
   if (attack.mutant.empty()) warn("this attack needs no mutant; please report it as a bug");
   result.exit_code = kDone;  // the search has succeeded, although the group has failed
   return result;

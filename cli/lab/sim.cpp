@@ -106,7 +106,7 @@ scenario::DrawOptions draw_options(const SimArguments& a, const Program& program
 std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
   const std::string engine = a.engine == default_engine().name ? "" : " --engine " + a.engine;
   std::string byzantine_flags;
-  for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + item;
+  for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + shell_word(item);
   const std::string mutant = a.mutant.empty() ? "" : " --mutant " + a.mutant;
   return fmt::format("{} sim{}{} --replicas {} --commands {} --profile {}{} --seed {}", a.program, mutant, engine,
                      replicas_of(a), a.commands, a.profile, byzantine_flags, seed);
@@ -273,10 +273,10 @@ CommandResult run_one(const GlobalOptions& options, const SimArguments& a, std::
   }
 
   if (!a.save.empty()) {
-    text.add("saved; run it again: breakwater scenario run {}", a.save);
-    if (outcome.violation || expected) text.add("make it minimal: breakwater scenario shrink {}", a.save);
+    text.add("saved; run it again: breakwater scenario run {}", shell_word(a.save));
+    if (outcome.violation || expected) text.add("make it minimal: breakwater scenario shrink {}", shell_word(a.save));
   }
-  if (!a.trace.empty()) text.add("see it in a browser: {} gateway --play {}", a.program, a.trace);
+  if (!a.trace.empty()) text.add("see it in a browser: {} gateway --play {}", a.program, shell_word(a.trace));
   return {json, text, outcome.violation ? kRefused : kDone};
 }
 

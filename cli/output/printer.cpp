@@ -45,6 +45,21 @@ Json gaps_json(const std::vector<Gap>& gaps) {
 
 }  // namespace
 
+std::string json_line(const Json& json) {
+  const auto encoded = [&](bool is_ascii) { return json.dump(-1, ' ', is_ascii, Json::error_handler_t::replace); };
+  std::string line = encoded(false);
+  if (line.contains("\u2028") || line.contains("\u2029") || printable(line) != line) line = encoded(true);
+  return line;
+}
+
+std::string printable_lines(const std::string& text) {
+  std::string safe = printable(text);
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\n' || text[i] == '\t') safe[i] = text[i];
+  }
+  return safe;
+}
+
 int Printer::finish(CommandResult result) const {
   const std::vector<Gap> gaps = std::exchange(result.gaps, {});
   if (result.json.is_object() && !gaps.empty()) result.json["gaps"] = gaps_json(gaps);
@@ -58,23 +73,24 @@ int Printer::finish(CommandResult result) const {
 void Printer::print(const CommandResult& result) const {
   BW_ASSERT(result.gaps.empty());
   if (result.json.is_null()) return;
-  std::cout << (is_json_ ? json_line(result.json) + "\n" : result.text.all) << std::flush;
+  std::cout << (is_json_ ? json_line(result.json) + "\n" : printable_lines(result.text.all)) << std::flush;
 }
 
 void Printer::note(const Lines& text) const {
-  if (!is_json_) std::cout << text.all << std::flush;
+  if (!is_json_) std::cout << printable_lines(text.all) << std::flush;
 }
 
 void Printer::redraw(const CommandResult& result) const {
   if (is_json_) return print(result);
   winsize window{};
   const bool is_terminal = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
-  std::cout << (is_terminal ? frame_of(result.text.all, window) : result.text.all + "\n") << std::flush;
+  const std::string text = printable_lines(result.text.all);
+  std::cout << (is_terminal ? frame_of(text, window) : text + "\n") << std::flush;
 }
 
 void Printer::print_encoded(std::string_view json, const std::function<Lines()>& text) const {
   if (is_json_) std::cout << json << "\n";
-  else std::cout << text().all;
+  else std::cout << printable_lines(text().all);
 }
 
 void Printer::begin_list(const Json& head) const {
@@ -83,7 +99,7 @@ void Printer::begin_list(const Json& head) const {
 }
 
 std::string Printer::encode_for_list(const CommandResult& item, bool is_first) const {
-  return is_json_ ? (is_first ? "" : ",") + json_line(item.json) : item.text.all;
+  return is_json_ ? (is_first ? "" : ",") + json_line(item.json) : printable_lines(item.text.all);
 }
 
 int Printer::end_list(std::vector<Gap> gaps) const {

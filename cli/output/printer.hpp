@@ -17,8 +17,9 @@ namespace breakwater::cli {
 
 using Json = nlohmann::ordered_json;
 
-// Encodes `json` on one line. Replaces invalid UTF-8 instead of throwing.
-inline std::string json_line(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
+// Encodes `json` on one line. Replaces invalid UTF-8 instead of throwing. If the line would hold a character that can
+// steer a terminal, or that some readers take for a line end, all characters beyond ASCII become escapes.
+std::string json_line(const Json& json);
 
 // Text for people. The constructor and add() take the arguments of fmt::format(), and end the line.
 struct Lines {
@@ -51,7 +52,7 @@ struct CommandResult {
   std::vector<Gap> gaps = {};
 };
 
-// Writes to stdout.
+// Writes to stdout. No text that passes here can steer the terminal.
 class Printer {
  public:
   explicit Printer(bool is_json = false) : is_json_(is_json) {}
@@ -82,10 +83,13 @@ class Printer {
   bool is_json_;
 };
 
+// Returns the text as a terminal may get it: printable(), but with its line ends and tabs.
+std::string printable_lines(const std::string& text);
+
 // Writes "breakwater: " and the message to stderr, with and without --json.
 template <class... Values>
 void warn(fmt::format_string<Values...> format, Values&&... values) {
-  std::cerr << "breakwater: " + Lines(format, std::forward<Values>(values)...).all;
+  std::cerr << "breakwater: " + printable_lines(Lines(format, std::forward<Values>(values)...).all);
 }
 
 }  // namespace breakwater::cli

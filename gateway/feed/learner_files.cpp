@@ -10,6 +10,7 @@
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
 #include "replica/repair/rebuild.hpp"
+#include "sdk/config/suggested_commands.hpp"
 #include "store/damage/losses.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
@@ -30,8 +31,8 @@ void make_copies_private(const std::filesystem::path& followers) {
   std::error_code none;
   for (const std::filesystem::directory_entry& copy : std::filesystem::directory_iterator(followers, none)) {
     if (!std::filesystem::exists(copy.path() / "lock", none) || make_tree_private(copy)) continue;
-    std::cerr << fmt::format("breakwater: other users may read the bookings in {0}; as its owner, run: chmod 700 {0}\n",
-                             printable(copy.path().string()));
+    std::cerr << fmt::format("breakwater: other users may read the bookings in {}; as its owner, run: chmod 700 {}\n",
+                             printable(copy.path().string()), shell_word(copy.path()));
   }
 }
 

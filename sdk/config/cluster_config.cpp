@@ -19,10 +19,10 @@
 #include "crypto/keys.hpp"
 #include "replica/engine_descriptor.hpp"
 #include "sdk/config/parse_toml.hpp"
+#include "sdk/config/secret_file.hpp"
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
-#include "store/files/file_modes.hpp"
 #include "store/files/input_file.hpp"
 #include "store/files/system_errors.hpp"
 

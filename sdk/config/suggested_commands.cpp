@@ -4,14 +4,30 @@
 
 #include <string_view>
 
+#include "core/text/printable.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
+namespace {
+
+// A control character must not reach the terminal, so it is written as an escape in $'...' (POSIX.1-2024, 2.2.4).
+std::string escaped_shell_word(const std::string& text) {
+  std::string word = "$'";
+  for (const unsigned char c : text) {
+    if (c >= ' ' && c <= '~' && c != '\'' && c != '\\') word += static_cast<char>(c);
+    else word += fmt::format("\\{:03o}", c);
+  }
+  return word + "'";
+}
+
+}  // namespace
+
 std::string shell_word(const std::string& text) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+.,:/@%=";
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) return text;
+  if (printable(text) != text) return escaped_shell_word(text);
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return word + "'";

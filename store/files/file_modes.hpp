@@ -4,11 +4,9 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <filesystem>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,24 +31,6 @@ inline bool ignores_file_modes(const std::filesystem::path& directory) {
 inline constexpr std::string_view kIgnoresFileModes =
     "this file system opens every file to all users, as a Windows drive does in WSL, so it cannot hold keys; "
     "use a directory on a Linux file system, as with --dir ~/cluster";
-
-// Judges the mode of a file that holds a `secret`, such as "key" or "token". If others can read or change it, returns
-// what to tell the user, after the file's name. A missing file has no such fault.
-inline std::optional<std::string> secret_file_fault(const std::filesystem::path& file, const std::string& secret) {
-  struct stat info{};
-  if (::stat(file.c_str(), &info) != 0) return std::nullopt;
-  // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
-  struct statvfs mount{};
-  const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-  // Kubernetes' `fsGroup` gives a group of this process access to all files of a volume. If we own the file, undo that.
-  const bool is_of_fs_group =
-      (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
-  if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);
-
-  if ((info.st_mode & (S_IWGRP | S_IRWXO)) == 0 || is_of_fs_group || is_read_only) return std::nullopt;
-  if (ignores_file_modes(file.parent_path())) return std::string(kIgnoresFileModes);
-  return "the " + secret + " is open to others; run: chmod 600 " + file.string();
-}
 
 // Creates an empty file that only its owner may use. Call it before a stream or a library opens the file, which would
 // leave the mode to the umask. A file that exists keeps its mode, and is not opened: closing it would drop this

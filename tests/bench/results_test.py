@@ -187,11 +187,20 @@ class Results(ClusterTest):
         ]:
             self.assertIn(part, warnings)
 
+    def test_text_does_not_become_a_formula_in_the_csv(self):
+        texts = ["=1+1", "+A1", "-A1", "@SUM(A1)", " =1", "-1.5", "a;b", 'a"b']
+        self.save("a.json", {**result(), "cases": [{**case("raft", 1, 5), "leader_region": text} for text in texts]})
+        self.output("bench", "export", "a.json", "--csv", "a.csv")
+        saved = (self.cluster.tmp / "a.csv").read_text()
+        cells = [row["leader_region"] for row in csv.DictReader(saved.splitlines())]
+        self.assertEqual(cells, ["'" + text for text in texts[:5]] + texts[5:])
+        self.assertIn('"a;b"', saved)
+
     def test_a_bad_file_or_option_gets_one_line(self):
         self.save("a.json", result())
         for content, what in [
             ("", "not valid JSON"),
-            ('{"cases": [', "not valid JSON"),
+            ('{"cases":\n[,', "not valid JSON (parse error at line 2, column 2"),
             ("[1]", "not a result"),
             ("[" * 40 + "]" * 40, "nested"),
             ('{"cases": []}', "not a result"),
@@ -216,7 +225,7 @@ class Results(ClusterTest):
             ("\nwest", "\nwset", "m.csv:5: the file ends without a row for west"),
             ("\nwest", "\neast", "m.csv:5: east has a row"),
             ("west,30,24,13,2\n", "", "m.csv:4: the file ends without a row for west"),
-            (",", "|", "m.csv:1:"),
+            (",", ":", "m.csv:1:"),
             (",west\n", ",east\n", "m.csv:1: 'east'"),
             (MATRIX, "", "m.csv:1:"),
         ]:
