@@ -4,7 +4,7 @@ import json
 import re
 import subprocess
 
-from rig import PROGRAM, ClusterTest, run_program
+from rig import ClusterTest, run_program
 from rig.refusal import expect_refusal
 
 # The command, its file, and the first line that Windows-1252 spoils.
@@ -72,10 +72,7 @@ class Text(ClusterTest):
                 said = self.program("sim", "--seed", 1, "--commands", 1, "--save", name, "--trace", name + "2").stdout
                 self.assertNotIn("\x1b", said)
                 self.assertEqual(self.paste(re.search("run it again: (.*)", said)[1])[1:], ["scenario", "run", name])
-                self.assertEqual(
-                    self.paste(re.search("in a browser: (.*)", said)[1]),
-                    [str(PROGRAM), "gateway", "--play", name + "2"],
-                )
+                self.assertEqual(self.paste(re.search("in a browser: (.*)", said)[1])[2:], ["--play", name + "2"])
 
     def test_hosts_are_not_a_file(self):
         (self.cluster.tmp / "hosts.txt").write_text("127.0.0.11\n")

@@ -17,7 +17,7 @@ namespace {
 using Cells = std::vector<std::string>;
 
 std::vector<CsvRecord> records_of(CsvReader file) {
-  std::vector<CsvRecord> records{file.find_header([](std::span<const CsvRecord> below) { return below.size(); })};
+  std::vector<CsvRecord> records{file.find_header([](std::span<const CsvRecord>) -> std::size_t { return 1; })};
   for (CsvRecord record; file.next(record);) records.push_back(record);
   return records;
 }

@@ -43,7 +43,9 @@ def main():
         answers = list(pool.map(lambda voyage: ask(program, "book", "show", "--voyage", voyage, *common), voyages))
     for voyage, answer in zip(voyages, answers, strict=True):
         shown = answer["result"]["suites"]
-        occupied = {s["suite"]: [s["booking"].removeprefix(prefix), s["state"]] for s in shown if s["state"] != "free"}
+        occupied = {
+            s["suite"]: [(s["booking"] or "").removeprefix(prefix), s["state"]] for s in shown if s["state"] != "free"
+        }
         if occupied != expected["occupied"].get(voyage, {}):
             differences.append(f"voyage {voyage}: {occupied}, the oracle says {expected['occupied'].get(voyage, {})}")
     for line in differences[:20]:
