@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "core/text/printable.hpp"
@@ -29,6 +30,8 @@ std::string_view without_unit(std::string_view cell) {
   return cell.ends_with("ms") ? trimmed(cell.substr(0, cell.size() - 2)) : cell;
 }
 
+bool is_number(std::string_view cell) { return decimal_number(without_unit(cell)).has_value(); }
+
 // Whether the mark in a number such as 1,234 may separate thousands.
 bool may_be_grouped(std::string_view number) {
   const std::size_t mark = number.find_first_not_of("0123456789");
@@ -49,10 +52,14 @@ bool names_from_and_to(const CsvRecord& header) {
 }
 
 bool is_pair(const CsvRecord& record) {
-  const auto is_number = [&](std::size_t column) {
-    return decimal_number(without_unit(record.cell(column))).has_value();
-  };
-  return record.width() == 3 && !record.cell(0).empty() && !record.cell(1).empty() && !is_number(1) && is_number(2);
+  if (record.width() != 3 || record.cells[0].empty() || record.cells[1].empty()) return false;
+  return !is_number(record.cells[1]) && is_number(record.cells[2]);
+}
+
+// The regions stand after the column that names the rows, or before it if that is the last.
+auto columns_beside(const CsvRecord& header, std::size_t label_column) {
+  const bool is_last = label_column + 1 == header.width();
+  return std::views::iota(is_last ? 0 : label_column + 1, is_last ? label_column : header.width());
 }
 
 // The column that names the rows of a matrix, and how many of the header's regions have a row. Empty columns or the
@@ -64,14 +71,18 @@ struct RowLabels {
 RowLabels row_labels(Records records) {
   constexpr std::size_t kMaxColumnsBefore = 3;
   const CsvRecord& header = records.front();
+  const std::size_t width = header.width();
   RowLabels best;
-  for (std::size_t column = 0; column <= kMaxColumnsBefore && column + 1 < header.cells.size(); ++column) {
+  for (std::size_t column = 0; column < width; ++column) {
+    if (column > kMaxColumnsBefore && column + 1 < width) continue;
     std::set<std::string> labels;
-    for (const CsvRecord& row : records.subspan(1)) labels.insert(folded(row.cell(column)));
+    for (const CsvRecord& row : records.subspan(1)) {
+      // In a symmetric matrix, a column of round trips repeats the numbers of a row.
+      if (column == 0 || !is_number(row.cell(column))) labels.insert(folded(row.cell(column)));
+    }
     labels.erase("");
     std::size_t matches = 0;
-    for (const std::string& region : std::span(header.cells).subspan(column + 1))
-      matches += labels.erase(folded(region));
+    for (const std::size_t other : columns_beside(header, column)) matches += labels.erase(folded(header.cells[other]));
     if (matches > best.matches) best = {column, matches};
   }
   return best;
@@ -130,19 +141,25 @@ void RoundTrips::take_matrix(std::size_t label_column) {
   const CsvRecord& header = records_.front();
   std::set<std::string> labels;
   std::map<std::string, std::string> by_folded_label;
+  std::set<std::size_t> columns_with_numbers;
   for (const CsvRecord& row : Records(records_).subspan(1)) {
     labels.emplace(row.cell(label_column));
     by_folded_label.emplace(folded(row.cell(label_column)), row.cell(label_column));
-    for (std::size_t column = label_column + 1; column < row.cells.size(); ++column)
+    for (std::size_t column = 0; column < row.cells.size(); ++column) {
+      if (column == label_column) continue;
+      if (is_number(row.cells[column])) columns_with_numbers.insert(column);
       note_decimal_mark(row.cells[column]);
+    }
   }
 
   // A header is often in capitals, or wrapped. So a region is spelled as in its row.
-  for (std::size_t column = label_column + 1; column < header.cells.size(); ++column) {
+  for (const std::size_t column : columns_beside(header, label_column)) {
     const std::string& heading = header.cells[column];
-    if (heading.empty()) continue;
     const auto label = by_folded_label.find(folded(heading));
-    regions_.push_back(labels.contains(heading) || label == by_folded_label.end() ? heading : label->second);
+    const bool has_row = label != by_folded_label.end();
+    const bool has_notes = !has_row && !columns_with_numbers.contains(column) && !columns_with_numbers.empty();
+    if (heading.empty() || has_notes) continue;
+    regions_.push_back(has_row && !labels.contains(heading) ? label->second : heading);
     columns_.push_back(column);
   }
   if (regions_.empty()) throw error_at(header.line, "the header names no regions; write it like region,paris,tokyo");
@@ -233,6 +250,12 @@ RoundTrips::Cell RoundTrips::cell_of_pair(const std::string& from, const std::st
 
 std::optional<double> RoundTrips::milliseconds_in(const Cell& cell) const {
   std::string number(without_unit(cell.text));
+  const std::size_t gap = std::min(number.find_first_not_of("0123456789"), number.size());
+  const std::string_view after_gap = trimmed(std::string_view(number).substr(gap));
+  const bool is_grouped_by_space =
+      std::min(after_gap.find_first_not_of("0123456789"), after_gap.size()) == 3;  // 1 200,5
+  if (is_grouped_by_space) return decimal_number(number.substr(0, gap).append(after_gap));
+
   const std::size_t first = number.find_first_of(".,"), last = number.find_last_of(".,");
   if (first != last && number[first] != number[last] && may_be_grouped(std::string_view(number).substr(0, last)))
     return decimal_number(number.erase(first, 1));

@@ -51,8 +51,10 @@ BOOST_AUTO_TEST_CASE(each_form_of_a_table_gives_the_same_round_trips) {
         ",,\n,region,paris,tokyo\n,paris,-,\"1,200.5\"\n,tokyo,1.2005e3,-\n",
         "\"paris\"\t\"tokyo\"\n\"paris\"\t0\t1200,5\n\"tokyo\"\t1200,5\t0\n",  // R's write.table()
         ",region,paris,tokyo\n0,paris,0,1200.5\n1,tokyo,1200.5,0\n",           // pandas
-        "from,to,ms\nparis,tokyo,1200.5\n", "Pairs\nsite 1|site 2|time\nparis|tokyo|1200.5 ms\ntokyo|paris|1200.5 ms\n",
-        "paris,tokyo,1200.5\n", "RTT;Hops;To;From\n1200,5;9;tokyo;paris\n"}) {
+        "tokyo;paris;region\n1\u00A0200,5;0;paris\n0;1 200,5;tokyo\n",
+        "region,paris,tokyo,note\nparis,0,1200.5,by cable\ntokyo,1200.5,0,\n", "from,to,ms\nparis,tokyo,1200.5\n",
+        "Pairs\nsite 1|site 2|time\nparis|tokyo|1200.5 ms\ntokyo|paris|1200.5 ms\n", "paris,tokyo,1200.5\n",
+        "RTT;Hops;To;From\n1200,5;9;tokyo;paris\n"}) {
     BOOST_TEST_CONTEXT(table) {
       const RoundTrips trips(CsvReader::of_text(table, "test.csv"));
       BOOST_TEST(std::set(trips.regions().begin(), trips.regions().end()) == (std::set<std::string>{"paris", "tokyo"}));
