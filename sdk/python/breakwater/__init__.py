@@ -106,7 +106,7 @@ class Client:
     one deadline. The key is random unless you pass `idempotency_key`. This machine's clock must agree with the group's
     to well within the timeout. If the group's setting idempotency_window is not the default, pass it as
     `idempotency_window_s`; a write times out after at most half of that window. A timeout beyond the real window is
-    refused with "deadline_too_far". A bad address or key raises ValueError.
+    refused with "deadline_too_far". A bad address, token or key raises ValueError.
 
     A booking's id is 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-', or a number, but not "." or "..". `voyage`
     is one name or several. Every call may raise Refused or NotSent, and a write also Unknown. The client cannot know
@@ -220,9 +220,8 @@ class Client:
         end = None if follow else self._present_slot()
         deadline = time.monotonic() + self._gateways.timeout_s
         while follow or time.monotonic() < deadline:
-            stream = self._gateways.read(
-                f"/v1/changes?after={after}&follow={str(follow).lower()}", follows_writes=False, is_stream=True
-            ).stream
+            path = f"/v1/changes?after={urllib.parse.quote(str(after))}&follow={str(follow).lower()}"
+            stream = self._gateways.read(path, follows_writes=False, is_stream=True).stream
             assert stream is not None
             try:
                 for event in _events_of(stream):

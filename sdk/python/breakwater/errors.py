@@ -25,6 +25,10 @@ class Refused(Error):
         self.split: list[Json] = problem.get("split", [])
         self.problem = problem
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """By default, pickle and copy would call the constructor with the message."""
+        return type(self), (self.problem,), self.__dict__
+
 
 class NotSent(Error):
     """The call did not reach the group in time. It has done nothing, and never will. Try again with a new key."""

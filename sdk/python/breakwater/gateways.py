@@ -5,6 +5,7 @@ import datetime
 import http.client
 import json
 import random
+import re
 import threading
 import time
 import urllib.parse
@@ -50,14 +51,31 @@ class _Turn:
     timeout_s: float
 
 
+def _address(text: str) -> urllib.parse.SplitResult:
+    """Raises ValueError for whatever http.client would refuse only in the middle of a call."""
+    url = urllib.parse.urlsplit(text.strip())
+    if url.scheme not in ("http", "https"):
+        raise ValueError("a gateway's address begins with http:// or https://")
+    if "@" in url.netloc:
+        raise ValueError("a gateway's address has no user or password; pass the token as token=")
+    try:
+        host, port = (url.hostname or "").encode("idna").decode(), url.port
+    except ValueError as error:
+        raise ValueError(f"{text!r} is not a gateway's address: {error}") from None
+    if not host or port == 0 or not re.fullmatch(r"[!-~]*", host + url.path):
+        raise ValueError(f"{text!r} is not a gateway's address; give one such as http://localhost:8080")
+    return url
+
+
 class Gateways:
     """The gateways of one client, and the slot of its last write. Threads may share this object."""
 
     def __init__(self, urls: Sequence[str], token: str | None, timeout_s: float, window_s: float) -> None:
-        self._urls = [urllib.parse.urlsplit(url) for url in urls]
-        if any(url.scheme not in ("http", "https") for url in self._urls):
-            raise ValueError("a gateway's address begins with http:// or https://")
-        self._headers = {"Connection": "close", **({"Authorization": f"Bearer {token.strip()}"} if token else {})}
+        self._urls = [_address(url) for url in urls]
+        token = (token or "").strip()
+        if not (token.isascii() and token.isprintable()):
+            raise ValueError("a token is one line of printable ASCII characters; see the gateway's token file")
+        self._headers = {"Connection": "close", **({"Authorization": f"Bearer {token}"} if token else {})}
         self.timeout_s = timeout_s
         self._window_s = window_s
         self._turn = 0

@@ -1,10 +1,12 @@
 """The Python library against scripted gateways and a real one, and its types."""
 
+import copy
 import datetime
 import http.server
 import importlib.util
 import json
 import pathlib
+import pickle
 import signal
 import socket
 import subprocess
@@ -14,6 +16,7 @@ import threading
 import time
 import unittest
 import unittest.mock
+import zipfile
 
 import breakwater
 from gateway.api.case import ApiTest
@@ -232,6 +235,56 @@ class Python(unittest.TestCase):
         self.assertLess(datetime.datetime.fromisoformat(self.server.attempts[0][2]).timestamp(), self.now + 900)
         self.assertIsInstance(self.confirm([504, 410]), breakwater.Unknown)
         self.assertIsInstance(self.confirm([410], "mine"), breakwater.Unknown)
+
+
+class Values(unittest.TestCase):
+    def test_each_error_and_a_booking_survive_pickle_and_copy(self):
+        problem = {"reason": "no_single_suite", "detail": "it needs two", "split": [{"suite": "C-1"}]}
+        booking = breakwater.Booking("1", ("V",), "C", "C-1", "held", "desk-1", None, None, "key")
+        errors = [
+            breakwater.Error("any"),
+            breakwater.Refused(problem),
+            breakwater.NotSent("no gateway"),
+            breakwater.Stale("old", 7, booking),
+            breakwater.Unknown("no answer"),
+        ]
+        public = {kind for kind in vars(breakwater).values() if isinstance(kind, type) and issubclass(kind, Exception)}
+        self.assertEqual(set(map(type, errors)), public)
+        for error in errors:
+            error.idempotency_key = "key"
+            error.add_note("while booking")
+        for value in booking, *errors:
+            for twin in pickle.loads(pickle.dumps(value)), copy.deepcopy(value):
+                self.assertEqual((type(twin), str(twin), vars(twin)), (type(value), str(value), vars(value)))
+
+    def test_a_bad_address_or_token_is_a_value_error_at_once(self):
+        hosts = "", ":80", "a:x", "a:0", "a:65536", "me:secret@a", "a b", "a..b", "[::1", "a/b c", "a/\u00e4", "a\x7f"
+        for address in "localhost:8080", *(f"http://{host}" for host in hosts):
+            with self.subTest(address), self.assertRaises(ValueError) as raised:
+                breakwater.Client("http://127.0.0.1", address)
+            self.assertNotIn("secret", str(raised.exception))
+        for token in "a\nb", "\u20ac":
+            self.assertRaises(ValueError, breakwater.Client, token=token)
+        breakwater.Client("https://[::1]:8443/b%C3%BCro/", "http://h\u00e4fen.test ", "http://a/#token=1", token="a\n")
+
+
+class SourcePackage(unittest.TestCase):
+    def build(self, hook, source, into):
+        script = f"import build_backend, sys; print(build_backend.{hook}(sys.argv[1]))"
+        return into / subprocess.check_output([sys.executable, "-BEc", script, into], cwd=source, text=True).strip()
+
+    def test_it_builds_the_same_wheel_as_the_checkout(self):
+        def files_of_wheel(source):
+            with zipfile.ZipFile(self.build("build_wheel", source, scratch)) as wheel:
+                return {name: wheel.read(name) for name in wheel.namelist()}
+
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        sdist = self.build("build_sdist", ROOT / "sdk/python", scratch)
+        subprocess.run(["tar", "-xf", sdist], cwd=scratch, check=True)
+        unpacked = scratch / sdist.name.removesuffix(".tar.gz")
+        files = files_of_wheel(unpacked)
+        self.assertEqual(files, files_of_wheel(ROOT / "sdk/python"))
+        self.assertEqual((unpacked / "PKG-INFO").read_bytes(), files[f"{unpacked.name}.dist-info/METADATA"])
 
 
 class Installed(ApiTest):
