@@ -1,8 +1,11 @@
+// Prometheus sees an increase only between two samples of a series. So each series that an alert or a panel gives to
+// rate() or increase() is there, at 0, before it counts anything.
 #include "gateway/metrics.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "admin/health/local_findings.hpp"
 #include "gateway/prometheus_writer.hpp"
@@ -123,13 +126,10 @@ class MetricsWriter : PrometheusWriter {
     begin("view_changes_total", "counter",
           "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     for (const auto& [id, report] : group_.reports) {
-      const auto usual =
-          configuration_.descriptor().elects_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
-      auto causes = report.view_changes;
-      causes.emplace(usual, 0);
-      if (!configuration_.descriptor().elects_leader) causes.emplace(ViewChangeReason::planned_hand_over, 0);
-      for (const auto& [cause, count] : causes)
-        put(fmt::format("{},{}", of(id), label("cause", label_of(cause))), count);
+      for (std::uint8_t i = 0; i <= std::to_underlying(ViewChangeReason::election); ++i) {
+        const auto cause = static_cast<ViewChangeReason>(i);
+        put(fmt::format("{},{}", of(id), label("cause", label_of(cause))), figure_of(report.view_changes, cause));
+      }
     }
   }
 
@@ -234,9 +234,7 @@ void GatewayMetrics::add_answers(PrometheusWriter& out) const {
   out.begin("problems_total", "counter", "Error answers and failed TLS handshakes.");
   for (const auto& [reason, count] : problems_) out.put(fmt::format(R"(reason="{}")", reason), count);
   out.begin("answer_seconds", "histogram", "Time from the end of a request to the header of its answer.");
-  for (const RouteCounts& route : routes_) {
-    if (!route.by_status.empty()) out.put_histogram(labels(route), route.durations.report());
-  }
+  for (const RouteCounts& route : routes_) out.put_histogram(labels(route), route.durations.report());
 }
 
 // A gateway that lacks the key to read or to write has no series about that, so it raises no alert.

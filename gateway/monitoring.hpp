@@ -8,6 +8,10 @@
 
 namespace breakwater::gateway {
 
+// The longest wait for replicas in one step of /metrics or /readyz. A scrape may wait for the poll that is under way,
+// and then for its own, and Prometheus gives it up after 10 s by default. So a longer --timeout does not apply here.
+inline constexpr std::chrono::seconds kMaxProbeTimeout{2};
+
 // It also counts the server's responses, so the server must not run after it is destroyed. For the server's thread.
 class Monitoring {
  public:

@@ -146,13 +146,14 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   gateway::Auth auth{"", dashboard_token.text(), trusts_direct_calls(a, server)};
   const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
   if (!token_file.empty()) auth.gateway_token = gateway::token_from(token_file);
+  const auto probe_timeout = std::min<std::chrono::milliseconds>(options.timeout_or(10), gateway::kMaxProbeTimeout);
   std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
     booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client,
-                                                             options.timeout_or(10), options.timeout_or(2)});
+                                                             options.timeout_or(10), probe_timeout});
   }
 
-  gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
+  gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, probe_timeout);
   gateway::EventBuffer event_buffer;
   std::unique_ptr<gateway::DashboardPlugin> plugin;
   if constexpr (kHasLab) plugin = gateway::make_fault_buttons(cluster, event_buffer);

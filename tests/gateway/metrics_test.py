@@ -4,17 +4,19 @@ import itertools
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import urllib.error
 import urllib.parse
 
 from gateway.alerts import MONITORING, write_rules
-from rig import ROOT, ClusterTest, Gateway, free_port, get, needs, tool, wait_until
+from gateway.api.case import ApiTest
+from rig import ROOT, TIMEOUT_S, Gateway, free_port, full_tier, get, needs, tool, wait_until
 
 HERE = pathlib.Path(__file__).parent
 
 
-class Metrics(ClusterTest):
+class Metrics(ApiTest):
     def start_prometheus(self):
         write_rules(self.cluster.tmp)
         (self.cluster.tmp / "prometheus.yml").write_text(
@@ -68,6 +70,35 @@ class Metrics(ClusterTest):
             self.assertEqual(sum(after[name] > before.get(name, 0) for name in timed), 1)
             self.assertEqual(after["faults_left"], 1)
             self.assertGreater(after['peer_round_trip_seconds{replica="0",peer="1"}'], 0)
+
+    def test_each_series_whose_increase_is_watched_exists_before_it_counts(self):
+        queries = (MONITORING / "alerts.yml").read_text() + (MONITORING / "dashboard.json").read_text()
+        watched = tuple(re.findall(r"(?:rate|increase)\(breakwater_(\w+)", queries))
+
+        def scrape():
+            metrics = self.gateway.metrics()
+            return {name: metrics[name] for name in metrics if name.startswith(watched)}
+
+        def count(series, name):
+            return sum(value for one, value in series.items() if one.startswith(name))
+
+        self.cluster.launch()
+        self.start_gateway()
+        wait_until(lambda: count(self.gateway.metrics(), "up{") == 4, "all replicas report")
+        before = scrape()
+        self.cluster.kill(next(id for id, replica in self.cluster.replicas().items() if replica["role"] == "primary"))
+        self.site().reserve(1, "V", suite_class="C")
+        wait_until(lambda: count(scrape(), "view_changes_total") >= 3, "the others have counted the view change")
+        self.assertEqual(set(scrape()) - set(before), set())
+
+    @full_tier
+    def test_scrapes_and_probes_do_not_wait_for_the_timeout_of_writes(self):
+        self.cluster.launch()
+        far = shutil.copytree(self.cluster.dir, self.cluster.tmp / "far", ignore=shutil.ignore_patterns("replica-*"))
+        self.start_gateway("--timeout", 10 * TIMEOUT_S, dir=far)  # longer than get() waits
+        with self.cluster.paused(2, 3):
+            self.assertEqual(self.gateway.metrics()['up{replica="3"}'], 0)
+            self.assertEqual(get(self.url + "/readyz")[0], 503)
 
     def test_the_documents_name_exactly_the_metrics_that_exist(self):
         self.cluster.launch()
