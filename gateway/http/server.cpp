@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
+#include <array>
 #include <ctime>
 #include <iostream>
 #include <list>
@@ -38,6 +39,7 @@ using SteadyClock = std::chrono::steady_clock;
 namespace {
 
 constexpr int kBacklog = HttpServer::kMaxConnections / 2;
+constexpr std::size_t kReadBytes = 4096;
 // When the server stops, a request may be on its way on a connection that looks idle.
 constexpr std::chrono::milliseconds kIdleTimeoutWhenStopping{500};
 // A caller has this long to send its request, before a new connection may evict it.
@@ -182,6 +184,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   // Sends what the stream has, unless the caller has not taken the last text yet.
   void pull() {
     if (!more_ || !out_.empty()) return;
+    if (is_endless_ && tls_ && has_caller_ended_tls()) return abort_stream();
     std::optional<std::string> text;
     try {
       if (!is_endless_ || !server_.stopping_since) text = more_();
@@ -256,7 +259,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool has_begun_request() const { return in_.size() > 0 || reader_->has_header(); }
 
   void receive() {
-    constexpr std::size_t kReadBytes = 4096;
+    if (tls_ && tls_->is_closed_by_peer() && !is_draining_) return end_tls();  // RFC 5246, §7.2.1
     read_into_ = in_.prepare(kReadBytes);
     socket_.async_read_some(read_into_, [self = shared_from_this()](const Failure& failure, std::size_t size) {
       if (self->socket_.is_open()) self->on_received(failure, size);
@@ -286,9 +289,22 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
       return parse();
     }
     if (server_.observer) server_.observer({}, problem(400, "bad_tls", ""), {});
+    end_tls();
+  }
+
+  // Sends the alert that is due, or else close_notify, as the connection's last bytes.
+  void end_tls() {
     reader_.reset();
     framing_.keeps_alive = false;
-    send({});  // sends the TLS alert
+    send({});
+  }
+
+  // Looks for close_notify during a stream, when no read is pending. No request can follow, so other text is dropped.
+  bool has_caller_ended_tls() {
+    std::array<char, kReadBytes> bytes;
+    Failure nothing_came;
+    const std::size_t size = socket_.read_some(asio::buffer(bytes), nothing_came);
+    return (size > 0 && !tls_->decrypt({bytes.data(), size})) || tls_->is_closed_by_peer();
   }
 
   // The caller has stopped sending. The connection counts until the caller has read its responses, or until close().

@@ -96,7 +96,8 @@ TlsCertificate::Validity TlsCertificate::validity() const { return validity_of(*
 std::shared_ptr<SSL_CTX> TlsCertificate::load() const {
   std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   BW_ASSERT(context != nullptr);
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  if (SSL_CTX_get_min_proto_version(context.get()) < TLS1_2_VERSION)  // the host's openssl.cnf may demand more
+    SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // thousands of streams are idle most of the time
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
@@ -131,6 +132,8 @@ std::optional<std::string> TlsSession::decrypt(std::string_view received) {
   else if (state != SSL_ERROR_WANT_READ) return std::nullopt;
   return text;
 }
+
+bool TlsSession::is_closed_by_peer() const { return (SSL_get_shutdown(ssl_.get()) & SSL_RECEIVED_SHUTDOWN) != 0; }
 
 bool TlsSession::has_output() const { return BIO_ctrl_pending(SSL_get_wbio(ssl_.get())) > 0; }
 

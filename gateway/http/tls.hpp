@@ -51,6 +51,8 @@ class TlsSession {
 
   // Decrypts bytes from the peer, and returns the plain text so far. Returns nothing if they break the protocol.
   std::optional<std::string> decrypt(std::string_view received);
+  // Whether decrypt() has met close_notify. No more text can come, and the peer may wait for our close_notify.
+  bool is_closed_by_peer() const;
   // Whether encrypt("") has something to send: a step of the handshake, or an alert.
   bool has_output() const;
   // Returns all bytes that are due, with `text` at their end. `is_last` adds close_notify.

@@ -1,6 +1,7 @@
 """The gateway serves HTTPS to clients that check its certificate."""
 
 import http.client
+import itertools
 import json
 import os
 import socket
@@ -13,6 +14,7 @@ from gateway.api.case import SharedApiTest
 from rig import TIMEOUT_S, Gateway, needs, tool, wait_until
 
 NAME = "booking.test"
+VERSIONS = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 
 
 def make_certificate(folder, stem):
@@ -104,7 +106,7 @@ class Https(SharedApiTest):
             self.assertEqual(self.site().reserve("b", "V", suite="C-77").suite, "C-77")
 
     def test_both_versions_keep_a_connection_alive_and_end_it_with_close_notify(self):
-        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+        for version in VERSIONS:
             context = self.context()
             context.maximum_version = version
             context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
@@ -116,6 +118,35 @@ class Https(SharedApiTest):
                 request = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
                 link.sendall(f"{request}\r\n{request}Connection: close\r\n\r\n".encode())
                 self.assertEqual(link.makefile("rb").read().count(b"HTTP/1.1 200"), 2)
+
+    def test_close_notify_is_answered_before_and_after_a_request_and_during_a_stream(self):
+        for version, path in itertools.product(VERSIONS, (None, "/healthz", "/v1/changes")):
+            with self.subTest(version=version, path=path):
+                context = self.context()
+                context.maximum_version = version
+                connection = self.connection(context=context)
+                connection.connect()
+                link = connection.sock
+                if path:
+                    link.sendall(
+                        f"GET {path} HTTP/1.1\r\nHost: {NAME}\r\nAuthorization: Bearer {self.token}\r\n\r\n".encode()
+                    )
+                    received = b""
+                    while b"alive" not in received and b"heartbeat" not in received:
+                        received += (part := link.recv(65536))
+                        self.assertTrue(part, received)
+                self.assertEqual(link.unwrap().recv(1), b"")  # unwrap() fails if the connection ends without an answer
+
+    def test_the_hosts_policy_may_raise_the_oldest_version(self):
+        policy = self.cluster.tmp / "openssl.cnf"
+        policy.write_text("openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\nMinProtocol = TLSv1.3\n")
+        files = "--tls-cert", self.cluster.tmp / "served.crt", "--tls-key", self.cluster.tmp / "served.key"
+        self.start_gateway(*files, env={"OPENSSL_CONF": str(policy)})
+        self.assertEqual(self.status(self.connection()), 200)
+        context = self.context()
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        with self.assertRaisesRegex(ssl.SSLError, "PROTOCOL_VERSION"):
+            self.status(self.connection(context=context))
 
     def test_the_names_of_the_certificate_are_the_gateways_own(self):
         self.assertEqual(self.status(self.connection(), "/v1/voyages", Host=NAME), 200)
