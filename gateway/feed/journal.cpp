@@ -55,6 +55,19 @@ void Journal::copy_to(const std::filesystem::path& file) {
   sync_tree(file);
 }
 
+// A checkpoint that copies the whole write-ahead log also syncs the file. An open read, also of another program, stops
+// it early, perhaps before any sync, and only the result's row says so. The transactions are then made durable in the
+// log. SQLite holds no lock on that file, so opening and closing it releases none.
+void Journal::sync() {
+  bool is_complete = false;
+  database_->run("PRAGMA wal_checkpoint(PASSIVE)", {}, [&](std::span<const std::string_view> row) {
+    const std::string_view is_busy = row[0], frames = row[1], copied_frames = row[2];
+    is_complete = is_busy == "0" && copied_frames == frames;
+    return true;
+  });
+  if (!is_complete) sync_tree(file_.string() + "-wal");
+}
+
 void Journal::in_transaction(const std::function<void()>& work) {
   database_->run("BEGIN");
   try {

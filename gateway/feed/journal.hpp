@@ -31,8 +31,8 @@ class Journal {
   void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
   void copy_to(const std::filesystem::path& file);
-  // Syncs the file. Until then, a loss of power may undo the last transactions.
-  void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }
+  // Syncs the file. Until then, a loss of power may undo the last transactions. It waits for no reader.
+  void sync();
 
   struct Page {
     bool is_gone = false;  // some events after that position are no longer kept

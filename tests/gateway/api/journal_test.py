@@ -6,7 +6,7 @@ import shutil
 import sqlite3
 
 from gateway.api.case import ApiTest
-from rig import FREQUENT_CHECKPOINTS
+from rig import FREQUENT_CHECKPOINTS, needs, tool, wait_until
 
 
 class Journal(ApiTest):
@@ -23,6 +23,28 @@ class Journal(ApiTest):
             self.assertGreaterEqual(
                 journal.execute("SELECT last FROM span").fetchone()[0], FREQUENT_CHECKPOINTS["checkpoint_interval"]
             )
+
+    @needs("strace")
+    def test_a_reader_of_the_file_neither_stalls_the_gateway_nor_prevents_the_sync(self):
+        self.cluster.launch(settings=FREQUENT_CHECKPOINTS)
+        self.start_gateway()
+        self.put(201, "first")
+        self.read(200, "/v1/bookings/first")
+        file, calls = self.cluster.dir / "followers/gateway-1/events.sqlite", self.cluster.tmp / "calls"
+        reader = self.enterContext(contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)))
+        reader.execute("BEGIN")
+        reader.execute("SELECT count(*) FROM events").fetchall()
+        strace = self.cluster.spawn(
+            tool("strace"), "-f", "-y", "-e", "trace=fsync,fdatasync", "-o", calls, "-p", self.gateway.process.pid
+        )
+        if "attached" not in (said := strace.stderr.readline()):
+            self.skipTest(said)
+
+        checkpoints = 3  # SQLite itself syncs only at the first, when it still has something to copy
+        for number in range(checkpoints * FREQUENT_CHECKPOINTS["checkpoint_interval"]):
+            self.put(201, number)
+        self.call(200, "GET", f"/v1/bookings/{number}?after={self.slot}")
+        wait_until(lambda: calls.read_text().count("events.sqlite-wal>") >= checkpoints, "each checkpoint has synced")
 
     def test_a_corrupted_journal_gives_no_answer_that_looks_whole(self):
         self.cluster.launch()
