@@ -8,6 +8,7 @@
 #include "core/text/whole_number.hpp"
 #include "gateway/dashboard/page.hpp"
 #include "net/transport/tcp_connection.hpp"
+#include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater::gateway {
 
@@ -125,9 +126,10 @@ HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> 
   return [&server, routes = std::move(routes), names = std::move(names), token = std::move(token)](
              const HttpRequest& request, const HttpServer::Respond& respond) {
     if (const std::string name = name_in(request.host); may_be_dns_rebinding(request, server, names, token)) {
-      return respond(problem(
-          403, "foreign_host",
-          fmt::format("the gateway does not know this host; send its token, or start it with --name {}", name)));
+      return respond(
+          problem(403, "foreign_host",
+                  fmt::format("the gateway does not know this host; send its token, or start it with --name {}",
+                              shell_word(name))));
     }
     if (is_foreign(request)) {
       return respond(

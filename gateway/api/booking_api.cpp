@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <future>
+#include <nlohmann/json.hpp>
 #include <thread>
 
 #include "admin/health/health_check.hpp"
@@ -53,6 +54,13 @@ Route receipt_page_route(const ClusterDir& known) {
   return {"GET", "/receipt", serve, Access::anyone};
 }
 
+// Turns OpenAPI's "/v1/bookings/{booking}" into "/v1/bookings/*".
+std::string pattern_of(std::string path) {
+  for (std::size_t open = 0; (open = path.find('{')) != std::string::npos;)
+    path.replace(open, path.find('}') + 1 - open, "*");
+  return path;
+}
+
 }  // namespace
 
 BookingApi::BookingApi(HttpServer& server, const Options& options)
@@ -73,13 +81,13 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     if (const auto* const own = dynamic_cast<const Error*>(&error); own == nullptr || own->code() != ErrorCode::no_key)
       refusal_ = unavailable("no_storage",
                              "this gateway cannot keep its copy of the bookings in followers/; its log says why");
-    close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + error.what());
+    close_missing_routes(std::string("/v1 is closed: ") + error.what());
   }
   try {
     if (read_replica_) open_clients(server, options);
   } catch (const UserError& error) {
     if (!options.writer.empty() || !options.operator_client.empty() || may_pass(error)) throw;
-    close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
+    close_missing_routes(std::string("/v1 takes no bookings: ") + error.what());
   }
   if (read_replica_) read_replica_->start(std::bind_front(&BookingApi::on_execute, this));
   routes_.push_back({"GET", "/openapi.json",
@@ -173,12 +181,20 @@ bool BookingApi::expects_to_write() const {
          read_replica_->can_read() && read_replica_->progress().time.seconds_ahead_of(kSystemClocks.wall_time()) == 0;
 }
 
-void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
+// Refuses each operation of openapi.json that has no route. A caller takes 503 as a reason to try another gateway, but
+// 404 and 405 as final.
+void BookingApi::close_missing_routes(const std::string& why) {
   log_to_stderr(why);
   const auto refuse = [refusal = refusal_](const RouteCall& call) { call.respond(refusal); };
-  for (const std::string& method : methods) {
-    for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"})
-      routes_.push_back({method, pattern, refuse, Access::anyone});
+  const Json api = Json::parse(dashboard_files().at("openapi.json"));
+  for (const auto& [path, operations] : api.at("paths").items()) {
+    if (!path.starts_with("/v1/")) continue;
+    const std::string pattern = pattern_of(path);
+    for (const char* const method : {"GET", "PUT", "POST", "DELETE"}) {
+      const auto serves_it = [&](const Route& route) { return route.method == method && route.pattern == pattern; };
+      if (operations.contains(to_lower(method)) && std::ranges::none_of(routes_, serves_it))
+        routes_.push_back({method, pattern, refuse, Access::anyone});
+    }
   }
 }
 

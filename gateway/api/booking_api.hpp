@@ -39,7 +39,7 @@ class BookingApi {
  private:
   void open_clients(HttpServer& server, const Options& options);
   void on_execute(const OwnExecution& execution);
-  void close_routes(const std::vector<std::string>& methods, const std::string& why);
+  void close_missing_routes(const std::string& why);
   HttpResponse readiness_for_deadlines(const feed::EmbeddedLearner::Progress& progress) const;
   bool needs_probe();
   Client::Answer probe();

@@ -16,12 +16,22 @@ constexpr std::array kTypeNames = {"opened",         "extended",  "reserved",   
                                    "suite_reopened", "closed",    "prolonged"};
 static_assert(kTypeNames.size() == static_cast<std::size_t>(booking::Event::Type::prolonged) + 1);
 
+// JSON allows U+2028 and U+2029 in a string, but readers such as Python's splitlines() would end the line there.
 void append_quoted(std::string& out, std::string_view text) {
-  const auto is_special = [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' '; };
+  using Escape = std::pair<std::string_view, std::string_view>;
+  static constexpr std::array<Escape, 4> kEscapes = {
+      {{"\"", "\\\""}, {"\\", "\\\\"}, {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}}};
+  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
+  const auto may_be_special = [&](char c) { return c == '"' || c == '\\' || c == '\xe2' || is_control(c); };
+
   out += '"';
-  for (const char* special; (special = std::ranges::find_if(text, is_special)) != text.end();) {
-    out.append(text.begin(), special).append(*special == '"' ? "\\\"" : *special == '\\' ? "\\\\" : " ");
-    text = {special + 1, text.end()};
+  for (const char* special; (special = std::ranges::find_if(text, may_be_special)) != text.end();) {
+    out.append(text.begin(), special);
+    text = {special, text.end()};
+    const auto escape = std::ranges::find_if(kEscapes, [&](const Escape& e) { return text.starts_with(e.first); });
+    if (escape != kEscapes.end()) out += escape->second;
+    else out += is_control(*special) ? ' ' : *special;
+    text.remove_prefix(escape != kEscapes.end() ? escape->first.size() : 1);
   }
   out.append(text) += '"';
 }
