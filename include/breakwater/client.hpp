@@ -59,6 +59,10 @@ struct Call {
 // primary, the members and the engine.
 //
 // It works on a thread of its own, and connects at the first request. Any thread may call it, also concurrently.
+//
+// A server that forks its workers must make each client after the fork, because a child lacks that thread. There, an
+// inherited client sends nothing: each call gets ErrorCode::stopping at once, ClientOptions::on_error is told why on
+// the caller's thread, and the destructor does nothing. The parent's client works on.
 class Client {
  public:
   // How many requests may wait to be sent. More are answered with ErrorCode::overloaded. Under lasting overload, so is

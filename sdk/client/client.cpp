@@ -1,12 +1,15 @@
 // Implements Client (breakwater/client.hpp): the thread, the files and the clocks around a CallQueue.
 #include "breakwater/client.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <future>
 #include <mutex>
 #include <thread>
+#include <tuple>
 
 #include "booking/new_names.hpp"
 #include "booking/results.hpp"
@@ -71,10 +74,16 @@ class Client::Inner {
     thread_.join();
   }
 
+  // fork(2) copies only the calling thread. So a child lacks the client's thread, and its mutexes may be locked for
+  // ever.
+  bool is_inherited() const { return ::getpid() != process_; }
+
   std::chrono::milliseconds timeout() const { return options_.timeout; }
 
   Call new_call(std::chrono::milliseconds timeout) {
-    return {random_keys_.next(), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
+    // The keys that are in store belong to the parent, and a child may give its call to a client of its own.
+    std::string key = is_inherited() ? RandomKeys().next() : random_keys_.next();
+    return {std::move(key), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
   }
 
   // Fetches all pages of a Show. A client that wants receipts gets one page, because a receipt covers one request.
@@ -93,6 +102,7 @@ class Client::Inner {
 
   void send(std::vector<Bytes> commands, Call call, Done done) {
     CallQueue::Attempt attempt{std::move(commands), std::move(call), std::move(done)};
+    if (is_inherited()) return refuse_in_child(std::move(attempt));
     if (!queue_.prepare(attempt, Clock::now(), std::chrono::system_clock::now()))
       return complete({std::move(attempt), {Status::not_sent, ErrorCode::malformed}});
 
@@ -125,6 +135,13 @@ class Client::Inner {
 
  private:
   using Clock = CallQueue::Clock;
+
+  // The code is `stopping`, because that tells a caller that no retry with this client can help.
+  void refuse_in_child(CallQueue::Attempt attempt) {
+    if (options_.on_error && last_told_child_.exchange(::getpid()) != ::getpid())
+      options_.on_error(Error(ErrorCode::stopping, "this Client was made before fork(); make each one after the fork"));
+    complete({std::move(attempt), {Status::not_sent, ErrorCode::stopping}});
+  }
 
   // Keeps deadlines within half the time for which the group remembers a call. The other half allows for clock skew.
   void note_window(const Configuration& latest) {
@@ -256,6 +273,8 @@ class Client::Inner {
   }
 
   const ClientOptions options_;
+  const pid_t process_ = ::getpid();
+  std::atomic<pid_t> last_told_child_ = 0;
   std::shared_ptr<const ClusterDir> cluster_;         // as last read
   std::shared_ptr<const ClusterDir> connected_with_;  // as it was when `client_` was made
   const bool books_;                                  // the cluster runs the booking service
@@ -291,7 +310,11 @@ Client::Client(ClientOptions options) {
   }
 }
 
-Client::~Client() { inner_->stop(); }  // while `inner_` is still set, because callbacks may call send()
+Client::~Client() {
+  // A child must not close the parent's connections or answer its requests, so it leaves its copy as it is.
+  if (inner_->is_inherited()) std::ignore = inner_.release();
+  else inner_->stop();  // while `inner_` is still set, because callbacks may call send()
+}
 
 void report_execution(Client& client, OwnExecution execution) { client.inner_->report_execution(std::move(execution)); }
 

@@ -1,9 +1,14 @@
 // Uses one client from many threads, in each way that <breakwater/client.hpp> allows:  client_threads DIR
+// With a further word, it uses a client across fork() instead.
 // The group in DIR must have the voyage V with suites of class C. ThreadSanitizer watches this in `scripts/dev/soak`.
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <breakwater/client.hpp>
 #include <iostream>
 #include <latch>
+#include <optional>
 #include <thread>
 
 using namespace breakwater;
@@ -54,9 +59,44 @@ void use_client(const char* dir, bool wants_receipts, Counts& counts) {
   }
 }
 
+// Prints what a child gets from each kind of call on the client that it has inherited, and then books with its own.
+void use_after_fork(const char* dir) {
+  std::optional<Client> client(std::in_place,
+                               ClientOptions{.dir = dir, .client = "desk-1", .on_error = [](const Error& error) {
+                                               std::cout << error.what() << '\n';
+                                             }});
+  client->execute(reserve("before"));
+
+  Counts counts;
+  if (const pid_t child = ::fork(); child != 0) {
+    ::waitpid(child, nullptr, 0);
+    counts.add(client->execute(reserve("parent")));
+    std::cout << "the parent has booked " << counts.accepted << '\n';
+    return;
+  }
+
+  const auto print = [](const Client::Answer& answer) {
+    std::cout << (answer.status == Client::Status::not_sent ? name_of(answer.error) : "sent") << '\n';
+  };
+  const booking::Command command = reserve("child");
+  const Client::Answer first = client->execute(command);
+  print(first);
+  print(client->execute(command, first.call));
+  print(client->execute(command, std::chrono::seconds(60)));
+  print(client->execute(std::vector{booking::encode(command)}));
+  client->send({booking::encode(command)}, print);
+
+  client.emplace(ClientOptions{.dir = dir, .client = "desk-1"});
+  counts.add(client->execute(command, first.call));  // its key must not be the one that the parent takes next
+  std::cout << "the child has booked " << counts.accepted << std::endl;
+  ::_exit(0);
+}
+
 }  // namespace
 
-int main(int, char** argv) {
+int main(int argc, char** argv) {
+  if (argc > 2) return use_after_fork(argv[1]), 0;
+
   Counts counts;
   {  // two clients share one key and its counter of requests
     const std::jthread with_receipts([&] { use_client(argv[1], true, counts); });
