@@ -47,6 +47,7 @@ struct LmdbDisk::Environment {
   std::filesystem::path directory;  // as it was opened; for messages
   std::filesystem::path path;       // where check_in_place() expects the store
   MDB_env* env = nullptr;
+  LostMap lost_map;
   int data_fd = -1;  // LMDB's descriptor of data.mdb; set only for a writer, as are the next two fields
   std::optional<FileIdentity> identity;
   std::uint64_t transaction = 0;     // the last LMDB transaction that this process has seen
@@ -156,7 +157,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
 
 int LmdbDisk::Environment::set_map(std::size_t bytes) {
   for (Frozen* reader : frozen) reader->release();
-  const int status = mdb_env_set_mapsize(env, bytes);
+  const int status = resize_map(env, bytes);
   if (status == 0) map_bytes = bytes;
   return status;
 }
@@ -261,7 +262,8 @@ std::expected<void, StoreError> LmdbDisk::check_in_place() const {
 
 std::expected<void, StoreError> LmdbDisk::copy_compacted_to(const std::filesystem::path& file) const {
   const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  int status = out.is_open() ? mdb_env_copyfd2(environment_->env, out.get(), MDB_CP_COMPACT) : errno;
+  int status = out.is_open() ? map_status(environment_->env) : errno;
+  if (status == 0) status = mdb_env_copyfd2(environment_->env, out.get(), MDB_CP_COMPACT);
   if (status == 0 && ::fsync(out.get()) != 0) status = errno;
   if (status == 0) return {};
   return std::unexpected(environment_->error("cannot write a compacted copy", status));
@@ -358,6 +360,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   if (writes) exit_on_unreadable_page.emplace();
   int status = writes && !std::filesystem::exists(directory / kDataFile) ? create_data_file(directory) : 0;
   if (status == 0) status = mdb_env_create(&env);
+  if (status == 0) status = mdb_env_set_userctx(env, &lost_map);
   if (status == 0) status = mdb_env_set_maxdbs(env, 16);
   const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
   if (status == 0) status = mdb_env_set_mapsize(env, bytes);
@@ -367,9 +370,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   }
   if (status != 0) return std::unexpected(error("cannot open", status));
 
-  MDB_envinfo info;
-  mdb_env_info(env, &info);
-  map_bytes = info.me_mapsize;
+  map_bytes = map_info(env).me_mapsize;
   if (!writes && map_bytes > reader_map_bytes(directory)) return std::unexpected(error("cannot open", MDB_INVALID));
   if (!writes) return open_tables(*snapshot(), writes);
 

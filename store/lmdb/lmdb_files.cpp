@@ -65,11 +65,7 @@ int create_data_file(const std::filesystem::path& directory) {
   return synced ? 0 : synced.error();
 }
 
-std::uint64_t last_transaction(MDB_env* env) {
-  MDB_envinfo info;
-  mdb_env_info(env, &info);
-  return info.me_last_txnid;
-}
+std::uint64_t last_transaction(MDB_env* env) { return map_info(env).me_last_txnid; }
 
 std::optional<StoreError> lmdb_version_error() {
   int major = 0, minor = 0, patch = 0;

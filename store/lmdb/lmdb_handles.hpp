@@ -14,6 +14,7 @@
 
 #include "core/engine/record.hpp"
 #include "store/layout.hpp"
+#include "store/lmdb/lmdb_map.hpp"
 
 namespace breakwater {
 
@@ -32,7 +33,9 @@ inline int descriptor_of(MDB_env* env) {
 // A transaction that aborts unless it was committed.
 class Transaction {
  public:
-  Transaction(MDB_env* env, unsigned flags) : status_(mdb_txn_begin(env, nullptr, flags, &txn_)) {}
+  Transaction(MDB_env* env, unsigned flags) : status_(map_status(env)) {
+    if (status_ == 0) status_ = mdb_txn_begin(env, nullptr, flags, &txn_);
+  }
   ~Transaction() {
     if (txn_ != nullptr) mdb_txn_abort(txn_);
   }
@@ -65,7 +68,7 @@ inline std::unique_ptr<Transaction> begin_reading(MDB_env* env) {
     // The writer's process has grown the file: adopt its size.
     const char* directory = nullptr;
     mdb_env_get_path(env, &directory);
-    if (mdb_env_set_mapsize(env, reader_map_bytes(directory)) != 0) return txn;
+    resize_map(env, reader_map_bytes(directory));  // the next transaction reports a failure
     txn = std::make_unique<Transaction>(env, MDB_RDONLY);
   }
   return txn;

@@ -48,6 +48,7 @@ void ReadSnapshot::end() {
 
 // Even without a pin, the next two commits do not reuse a snapshot's pages.
 bool ReadSnapshot::is_intact() const {
+  if (map_status(env_) != 0) return false;
   return locked_ == nullptr || last_transaction(env_) - id_ <= 1 ||
          is_any_locked(descriptor_of(env_), kPinned, id_ % kLockableIds + 1);
 }

@@ -5,17 +5,9 @@
 
 namespace breakwater {
 
-std::size_t page_bytes(MDB_env* env) {
-  MDB_stat stat{};
-  mdb_env_stat(env, &stat);
-  return stat.ms_psize;
-}
+std::size_t page_bytes(MDB_env* env) { return map_stat(env).ms_psize; }
 
-std::size_t used_bytes(MDB_env* env) {
-  MDB_envinfo info{};
-  mdb_env_info(env, &info);
-  return (info.me_last_pgno + 1) * page_bytes(env);
-}
+std::size_t used_bytes(MDB_env* env) { return (map_info(env).me_last_pgno + 1) * page_bytes(env); }
 
 // The estimate counts
 // - the tree pages on the path to each key, once each;
