@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "admin/health/checks.hpp"
+#include "admin/process/hosts.hpp"
 #include "node/host/shared_settings.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
@@ -11,11 +12,13 @@ namespace breakwater::doctor {
 
 void check_this_machine(Examination& exam) {
   const std::string fix = "copy cluster.toml from a replica's host to " + exam.cluster.dir.string();
+  // On the way to another host, an open port without an answer has more causes; check_silent_replica() names them.
+  const auto is_open_here = [&](ReplicaId id) {
+    return is_known_to_be_local(exam.cluster.config.replicas.at(id).host) &&
+           exam.health_check.processes.at(id) == ReplicaProcess::elsewhere && !exam.health_check.hanging.contains(id);
+  };
   const bool has_open_ports =
-      exam.group.reports.empty() && std::ranges::any_of(exam.health_check.listening, [&](ReplicaId id) {
-        return exam.health_check.processes.at(id) == ReplicaProcess::elsewhere &&
-               !exam.health_check.hanging.contains(id);
-      });
+      exam.group.reports.empty() && std::ranges::any_of(exam.health_check.listening, is_open_here);
   if (exam.health_check.probe == ProbeResult::key_refused) {
     exam.find("key", {}, "the group no longer accepts the key of " + exam.health_check.client,
               fix + "; see 'breakwater client list'");

@@ -47,21 +47,21 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
   }
 }
 
-// Returns the silent replicas at whose address something accepts a connection, but neither answers nor closes it.
-static std::set<ReplicaId> hanging_replicas(const ClusterDir& cluster, const std::set<ReplicaId>& silent) {
+// Notes the replicas without a report at whose address a connection opens, and those where it then hangs.
+static void probe_ports(HealthCheck& health_check) {
   constexpr std::chrono::seconds kTimeout{2};
-  std::multimap<ReplicaId, std::future<bool>> checks;
-  for (const ReplicaId id : silent) {
-    const Member& member = cluster.config.replicas.at(id);
+  std::multimap<ReplicaId, std::future<PortState>> probes;
+  for (const ReplicaId id : health_check.group.late) {
+    const Member& member = health_check.cluster.config.replicas.at(id);
     for (const std::string& address : known_addresses(member.host))
-      checks.emplace(id, std::async(accepts_without_reading, address, member.client_port, kTimeout));
+      probes.emplace(id, std::async(probe_port, address, member.client_port, kTimeout));
   }
 
-  std::set<ReplicaId> hanging;
-  for (auto& [id, hangs] : checks) {
-    if (hangs.get()) hanging.insert(id);
+  for (auto& [id, probe] : probes) {
+    const PortState state = probe.get();
+    if (state != PortState::unreachable) health_check.listening.insert(id);
+    if (state == PortState::silent) health_check.hanging.insert(id);
   }
-  return hanging;
 }
 
 std::set<ReplicaId> marked_byzantine(const ClusterDir& cluster, const Configuration& configuration) {
@@ -118,7 +118,7 @@ HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::mill
   health_check.probe = probe;
   health_check.has_progressed = has_progressed;
   health_check.laggards = laggards;
-  health_check.hanging = hanging_replicas(cluster, health_check.group.late);
+  probe_ports(health_check);
   return health_check;
 }
 

@@ -37,8 +37,8 @@ void check_silent_links(Examination& exam) {
                 is_mutual
                     ? fmt::format("{} and {} hear nothing from each other", named(id), named(other))
                     : fmt::format("{} says that it hears nothing from {} (one way only)", named(other), named(id)),
-                fmt::format("check that {} can reach {} port {}{}", member.host, to.host, to.replica_port,
-                            is_mutual ? ", and the way back" : ""));
+                fmt::format("check that {} can reach {} port {}, also with large packets{}", member.host, to.host,
+                            to.replica_port, is_mutual ? ", and the way back" : ""));
     }
   }
 }

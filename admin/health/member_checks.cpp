@@ -45,6 +45,23 @@ void check_hanging_connection(Examination& exam, const Member& member) {
   else exam.find("hangs", id, fmt::format("{} does not answer this machine; {}", named(id), seen), fix);
 }
 
+// The port is not to blame. A small probe also passes where the path loses large packets, but a TLS handshake does not.
+void check_open_port(Examination& exam, const Member& member) {
+  const ReplicaId id = member.id;
+  const bool runs_here = exam.health_check.processes.at(id) == ReplicaProcess::runs;
+  const std::string seen = fmt::format("a connection to {} port {} opens", member.host, member.client_port);
+  std::string fix = "check that this machine's cluster.toml and key are current; " + log_of(exam.cluster, member);
+  if (!runs_here) {
+    constexpr int kFullPingBytes = 1452;  // with the headers of IPv6, they fill an Ethernet frame
+    fix = fmt::format("check that large packets pass (MTU): ping -M do -s {} {}; check any proxy in between; {}",
+                      kFullPingBytes, shell_word(member.host), fix);
+  }
+
+  if (!runs_here && exam.is_missed(id))
+    exam.find("down", id, fmt::format("{} does not answer, and the others do not hear it; {}", named(id), seen), fix);
+  else exam.find("no_answer", id, fmt::format("{} does not answer this machine, but {}", named(id), seen), fix);
+}
+
 }  // namespace
 
 void check_silent_replica(Examination& exam, const Member& member) {
@@ -65,6 +82,8 @@ void check_silent_replica(Examination& exam, const Member& member) {
               "check its spelling, the name server and /etc/hosts: getent ahosts " + shell_word(member.host));
   } else if (exam.health_check.hanging.contains(id)) {
     check_hanging_connection(exam, member);
+  } else if (exam.health_check.listening.contains(id)) {
+    check_open_port(exam, member);
   } else if (process == ReplicaProcess::runs) {
     exam.find("no_answer", id, named(id) + " runs, but does not answer",
               fmt::format("check that port {} is open; {}", member.client_port, log_of(exam.cluster, member)));

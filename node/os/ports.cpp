@@ -48,17 +48,20 @@ bool can_connect(const std::string& address, std::uint16_t port) {
   return is_unanswered && can_listen(address, 0) && !can_listen(address, port);
 }
 
-bool accepts_without_reading(const std::string& address, std::uint16_t port, std::chrono::seconds timeout) {
-  const auto is_ignored = [&](int socket, const sockaddr* to, socklen_t size) {
+PortState probe_port(const std::string& address, std::uint16_t port, std::chrono::seconds timeout) {
+  bool is_silent = false;
+  const auto connect_and_send = [&](int socket, const sockaddr* to, socklen_t size) {
     constexpr std::string_view kNoHandshake = "breakwater doctor\n";
     const timeval limit{timeout.count(), 0};
     for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO}) ::setsockopt(socket, SOL_SOCKET, option, &limit, sizeof limit);
-    if (::connect(socket, to, size) != 0 || ::send(socket, kNoHandshake.data(), kNoHandshake.size(), MSG_NOSIGNAL) < 0)
-      return -1;
+    if (::connect(socket, to, size) != 0) return -1;
     char answer = 0;
-    return ::recv(socket, &answer, 1, 0) < 0 && errno == EAGAIN ? 0 : -1;
+    is_silent = ::send(socket, kNoHandshake.data(), kNoHandshake.size(), MSG_NOSIGNAL) >= 0 &&
+                ::recv(socket, &answer, 1, 0) < 0 && errno == EAGAIN;
+    return 0;
   };
-  return try_socket(is_ignored, address, port);
+  if (!try_socket(connect_and_send, address, port)) return PortState::unreachable;
+  return is_silent ? PortState::silent : PortState::reacts;
 }
 
 bool is_host_name(const std::string& host) { return whole_address_of(host).empty() && !host.starts_with('['); }

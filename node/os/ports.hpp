@@ -15,9 +15,14 @@ bool can_listen(const std::string& host, std::uint16_t port);
 // 100 ms, which may be too short for another machine.
 bool can_connect(const std::string& address, std::uint16_t port);
 
-// Whether a connection opens, and then stays silent. A working TLS server ends a connection that does not begin with a
-// handshake. The silent one may be the server or a proxy. Blocks for at most twice `timeout`, which must be positive.
-bool accepts_without_reading(const std::string& address, std::uint16_t port, std::chrono::seconds timeout);
+enum class PortState : std::uint8_t {
+  unreachable,  // no connection opens
+  reacts,       // it opens, and gets an answer or is closed
+  silent,       // it opens, and then stays silent; that may be the server or a proxy
+};
+// Sends a few bytes that are no TLS handshake, to which a working TLS server reacts by ending the connection. Blocks
+// for at most twice `timeout`, which must be positive.
+PortState probe_port(const std::string& address, std::uint16_t port, std::chrono::seconds timeout);
 
 // False for an IPv4 or IPv6 address.
 bool is_host_name(const std::string& host);

@@ -1,13 +1,37 @@
 """Breaks and slows links between real replicas. The doctor must name the fault, and its alert must fire."""
 
+import contextlib
 import shutil
+import socketserver
 import subprocess
+import threading
 
 from admin.health.doctor import DoctorTest
 from rig import DEFAULT_TIMERS, LONG_TIMERS, TIMEOUT_S, free_port, wait_until
 
 
+class SmallPacketsOnly(socketserver.BaseRequestHandler):
+    """A replica behind a path that loses large packets: it sees the doctor's probe, but never a TLS handshake."""
+
+    def handle(self):
+        with contextlib.suppress(OSError):
+            while len(self.request.recv(4096)) > 100:
+                pass
+
+
 class Links(DoctorTest):
+    def test_a_port_that_the_probe_has_reached_is_not_blamed(self):
+        self.cluster.launch()
+        far = shutil.copytree(self.cluster.dir, self.cluster.tmp / "far", ignore=shutil.ignore_patterns("replica-*"))
+        server = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), SmallPacketsOnly))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        for port, is_open in (free_port(), False), (server.server_address[1], True):
+            self.cluster.edit_cluster_file(r"(id = 2\n(?:.*\n)*?client_port = )\d+", rf"\g<1>{port}", far)
+            said = self.expect("degraded", ("no_answer", 2), dir=far)
+            fix = next(finding["fix"] for finding in said["findings"] if finding["cause"] == "no_answer")
+            self.assertEqual((f"port {port} is open" in fix, "large packets" in fix), (not is_open, is_open), fix)
+
     def with_own_file(self, number, old, new):
         """Restarts the replica from a directory whose cluster.toml differs."""
         self.cluster.kill(number)
