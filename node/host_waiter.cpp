@@ -4,6 +4,7 @@
 #include <future>
 #include <thread>
 
+#include "core/text/printable.hpp"
 #include "node/monitoring/systemd.hpp"
 
 namespace breakwater {
@@ -37,7 +38,7 @@ void HostWaiter::pause(const std::string& cause, HealthListener& health) {
 void HostWaiter::announce(const std::string& cause) {
   if (std::exchange(announced_, cause) == cause) return;
   log_.warn("waiting, and trying again: {}", cause);
-  notify_systemd("READY=1\nSTATUS=waiting: " + cause);
+  notify_systemd("READY=1\nSTATUS=waiting: " + printable(cause));
 }
 
 void expect_resources(std::size_t threads) {

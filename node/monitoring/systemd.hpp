@@ -5,7 +5,8 @@
 
 namespace breakwater {
 
-// Sends lines such as "READY=1" or "STATUS=...". It never blocks, and does nothing without a service manager.
+// Sends lines such as "READY=1" or "STATUS=...". It never blocks, and does nothing without a service manager. If
+// systemd is busy, the lines arrive later, and only the latest one for each variable.
 void notify_systemd(const std::string& lines);
 
 enum class Severity { critical = 2, error = 3, warning = 4, info = 6, debug = 7 };  // as in syslog(3)

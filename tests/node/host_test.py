@@ -1,11 +1,12 @@
 """What a replica tells its host."""
 
+import contextlib
 import json
 import os
 import re
 import socket
 
-from rig import TIMEOUT_S, ClusterTest
+from rig import TIMEOUT_S, ClusterTest, Gateway, get, wait_until
 
 
 class Host(ClusterTest):
@@ -39,6 +40,25 @@ class Host(ClusterTest):
         lines = (self.cluster.tmp / "journal").read_text().splitlines()
         self.assertEqual({line[:3] for line in lines}, {"<6>", "<4>", "<3>"})
         self.assertTrue(all("warning: " in line for line in lines if line.startswith("<4>")))
+
+    def test_a_busy_systemd_delays_no_service_and_still_hears_that_it_is_ready(self):
+        self.cluster.init()
+        for name in "replica", "gateway":
+            systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+            systemd.bind(address := str(self.cluster.tmp / name))
+            systemd.settimeout(TIMEOUT_S)
+            with contextlib.suppress(BlockingIOError):
+                while True:  # one sender could fill its own buffer before the queue
+                    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as other_service:
+                        other_service.sendto(b"WATCHDOG=1", socket.MSG_DONTWAIT, address)
+
+            if name == "replica":
+                self.cluster.begin_replica(0, env={"NOTIFY_SOCKET": address})
+                wait_until(lambda: self.cluster.replicas()[0]["up"], "the replica answers")
+            else:
+                self.assertEqual(get(Gateway(self.cluster, env={"NOTIFY_SOCKET": address}).url + "/healthz")[0], 200)
+            while b"READY=1" not in systemd.recv(4096).splitlines():
+                pass
 
     def test_json_logs_name_a_request_alike_on_all_replicas(self):
         self.cluster.dir = self.cluster.tmp / 'a "quoted" \\ h\u00e4fen'
