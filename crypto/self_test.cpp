@@ -47,6 +47,25 @@ std::optional<std::string> check_known_signature(const KnownSignature& known) {
   return std::nullopt;
 }
 
+// Test 1 again, with a point of order 8, or of order 2, added to R, and with S computed for that R. RFC 8032, section
+// 5.1.7, lets a verifier multiply by the cofactor, and so accept these. libsodium's releases refuse them, but its
+// development branch does not. Members that disagreed on a signature would disagree on a certificate.
+constexpr std::string_view kMixedOrderSignatures[] = {
+    "e87997aa4252662127e6038862cb45483f6abf88fac62efe41e9e2a76f244443"
+    "10aaecf060159cb6f1f8f9dfdcbbb17388aeac2d1bcf0322c8075e84357f3d0e",
+    "08a9bcff3c9f538d6f791d337f917d757b7880e1471a268b278c1f9addb6feaa"
+    "c409cc8967fcb80e750598547122f29e829c5e9905cdcc54fc14e09c712db707",
+};
+
+std::optional<std::string> check_mixed_order() {
+  const auto key = fixed_from_hex<PublicKey>(kKnownSignatures[0].public_key);
+  for (const std::string_view signature : kMixedOrderSignatures) {
+    if (verify_ed25519(key, {}, fixed_from_hex<Signature>(signature)))
+      return "a signature whose R has mixed order passes";
+  }
+  return std::nullopt;
+}
+
 // BLAKE2b-256 of the empty string, computed through the same library calls that `hash` uses.
 constexpr std::string_view kEmptyBlake2b = "0e5751c026e543b2e8ab2eb06099daa1d1e5df47778f7787faab45cdf12fe3a8";
 
@@ -65,8 +84,9 @@ std::optional<std::string> crypto_init() {
   for (const KnownSignature& known : kKnownSignatures) {
     if (!failure) failure = check_known_signature(known);
   }
+  if (!failure) failure = check_mixed_order();
   if (!failure) return std::nullopt;
-  return fmt::format("libsodium fails a known-answer test: {}; install a current libsodium", *failure);
+  return fmt::format("libsodium fails a known-answer test: {}; install a current release of libsodium", *failure);
 }
 
 }  // namespace breakwater
