@@ -45,7 +45,7 @@ bool may_pass(const std::exception& error) {
 }
 
 int run_as_daemon(const std::function<int()>& work) {
-  ignore_incidental_signals();
+  use_signals_of_daemon();
   const ExitOnStopSignal until_they_are_caught;
   end_silence_watch();
   queue_stderr();
@@ -62,7 +62,7 @@ int run_as_daemon(const std::function<int()>& work) {
     }
     if (std::exchange(announced, cause) == cause) continue;
     std::cerr << fmt::format("breakwater: waiting, and trying again: {}\n", printable(cause));
-    notify_systemd("READY=1\nSTATUS=waiting: " + cause);
+    notify_systemd("READY=1\nSTATUS=waiting: " + printable(cause));
   }
   return 0;
 }

@@ -98,6 +98,15 @@ void apply_global_options(const GlobalOptions& options, const std::string& comma
     options.outputs.expect_to_spare_cluster(dir);
 }
 
+CommandResult version_result(const Program& program) {
+  return {{{"version", version()},
+           {"commit", source_commit()},
+           {"latest_protocol_version", program.latest_protocol_version},
+           {"store_format", kStoreFormat}},
+          Lines("breakwater {} (commit {}, protocol versions up to {}, store format {})", version(), source_commit(),
+                program.latest_protocol_version, kStoreFormat)};
+}
+
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_repeatable("--dir", options.dirs, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
       .not_empty("must name a directory");
@@ -105,8 +114,10 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--timeout", options.timeout_s,
                  "how many seconds to wait for the group; a command that needs no group stops after this time")
       .range(0.001, 1e6);
-  app.has_version(fmt::format("breakwater {} (commit {}, protocol versions up to {}, store format {})", version(),
-                              source_commit(), options.program.latest_protocol_version, kStoreFormat));
+  app.has_version([app, &options] {
+    options.wants_json = app.was_given("--json");
+    return version_result(options.program);
+  });
 
   add_init_command(app, options);
   add_start_command(app, options);

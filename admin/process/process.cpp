@@ -36,7 +36,7 @@ namespace {
   ::dup2(in, 0);
   ::dup2(out, 1);
   ::dup2(out, 2);
-  ::close_range(3, ~0u, 0);
+  ::closefrom(3);  // unlike close_range(2), it also works before Linux 5.9, and in sandboxes that forbid that call
   for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) {
     if (::signal(number, SIG_DFL) == SIG_IGN) ::signal(number, SIG_IGN);
   }

@@ -93,7 +93,7 @@ int run_one(GlobalOptions options, const ReplicaArguments& a) {
   }
   ::prctl(PR_SET_NAME, program_invocation_short_name);  // started as /proc/self/exe, it would be "exe" in ps and top
   end_silence_watch();
-  ignore_incidental_signals();
+  use_signals_of_daemon();
   const ExitOnStopSignal until_it_runs;
   expect_supported_lmdb();
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");

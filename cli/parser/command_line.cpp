@@ -20,6 +20,7 @@ namespace breakwater::cli {
 
 struct ParserState {
   std::function<CommandResult()> chosen;  // the action of the command that the user has named
+  std::function<CommandResult()> version;
   std::map<const CLI::App*, Needs> needs;
   std::set<std::string> absent;  // the commands of the lab, in a program without it
   std::vector<const CLI::Option*> outputs;
@@ -280,8 +281,9 @@ void Subcommand::list_under(const std::string& heading) const {
     under->group(heading);
 }
 
-void Subcommand::has_version(const std::string& text) const {
-  app_->set_version_flag("--version", text, "print the program's version");
+void Subcommand::has_version(std::function<CommandResult()> action) const {
+  state_->version = std::move(action);
+  app_->set_version_flag("--version", std::string(), "print the program's version");
 }
 
 bool Subcommand::was_given(const std::string& option) const { return find_option(app_, option)->count() > 0; }
@@ -337,8 +339,8 @@ CommandResult run_command_line(
   } catch (const CLI::CallForHelp&) {
     std::cout << help_text(root.tree(), chosen_path(&app));
     return {};
-  } catch (const CLI::Success& version) {
-    return {.exit_code = app.exit(version)};
+  } catch (const CLI::CallForVersion&) {
+    return state.version();
   } catch (const CLI::ParseError& error) {
     throw UserError(misspelt(app, {argv + 1, argv + argc}).value_or(explained(app, error)));
   }

@@ -90,8 +90,8 @@ class Subcommand {
   void needs_subcommand() const;
   // Gives this heading in --help to the commands that were added since the last call.
   void list_under(const std::string& heading) const;
-  // Adds --version, which prints `text` and ends the program.
-  void has_version(const std::string& text) const;
+  // Adds --version, which runs `action` in place of any command. The other options may not have their values yet.
+  void has_version(std::function<CommandResult()> action) const;
   // Returns whether the command line has this option. It may also be an option of a command above this one.
   bool was_given(const std::string& option) const;
   CommandNode tree() const;

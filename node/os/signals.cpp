@@ -1,11 +1,16 @@
 #include "node/os/signals.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <system_error>
+#include <thread>
 
 #include "node/os/replica_lock.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -23,10 +28,31 @@ void on_stop_signal(int number) {
   ::_exit(0);
 }
 
+// SIGHUP cannot tell a closed terminal from log rotation, and a shell may send it before the terminal is gone. So this
+// asks the terminal itself: tcgetpgrp(3) fails once it has hung up, or its session has ended.
+void stop_when_closed(const FileDescriptor& terminal) {
+  constexpr std::chrono::milliseconds kPause{250};
+  constexpr int kLooksForBackground = 3;  // a shell that exits takes the foreground back just before
+  int looks_in_background = ::tcgetpgrp(terminal.get()) == ::getpgrp() ? 0 : kLooksForBackground;
+  for (pid_t foreground = 0; (foreground = ::tcgetpgrp(terminal.get())) >= 0; std::this_thread::sleep_for(kPause))
+    looks_in_background = foreground == ::getpgrp() ? 0 : std::min(looks_in_background + 1, kLooksForBackground);
+  if (looks_in_background < kLooksForBackground) ::kill(::getpid(), SIGTERM);
+}
+
+void watch_terminal() {
+  FileDescriptor terminal(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  try {
+    if (terminal.is_open()) std::thread(stop_when_closed, std::move(terminal)).detach();
+  } catch (const std::system_error&) {  // NOLINT(bugprone-empty-catch): a daemon reports a lack of threads by itself
+  }
+}
+
 }  // namespace
 
-void ignore_incidental_signals() {
-  for (const int number : {SIGHUP, SIGPIPE, SIGUSR1, SIGUSR2, SIGTTOU}) std::signal(number, SIG_IGN);
+void use_signals_of_daemon() {
+  const bool is_under_nohup = std::signal(SIGHUP, SIG_IGN) == SIG_IGN;
+  for (const int number : {SIGPIPE, SIGUSR1, SIGUSR2, SIGTTOU}) std::signal(number, SIG_IGN);
+  if (!is_under_nohup) watch_terminal();
 }
 
 ExitOnStopSignal::ExitOnStopSignal(const ReplicaLock* lock) {
