@@ -28,7 +28,7 @@ class Links(DoctorTest):
         self.addCleanup(server.shutdown)
         for port, is_open in (free_port(), False), (server.server_address[1], True):
             self.cluster.edit_cluster_file(r"(id = 2\n(?:.*\n)*?client_port = )\d+", rf"\g<1>{port}", far)
-            said = self.expect("degraded", ("no_answer", 2), dir=far)
+            said = self.expect("degraded", ("no_answer", 2), ("cluster_file_differs", None), dir=far)
             fix = next(finding["fix"] for finding in said["findings"] if finding["cause"] == "no_answer")
             self.assertEqual((f"port {port} is open" in fix, "large packets" in fix), (not is_open, is_open), fix)
 

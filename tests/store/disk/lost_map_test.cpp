@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(after_a_map_has_failed_to_grow_each_call_fails_and_the_stor
   frozen.reset();
   disk.reset();
   disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
-  BOOST_TEST((disk->get(Table::meta, small.key).value() == small.value));
+  BOOST_TEST(disk->get(Table::meta, small.key).value() == small.value);
   BOOST_TEST(disk->commit({&large, 1}).has_value());
 }
 
