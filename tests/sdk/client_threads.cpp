@@ -83,7 +83,7 @@ void use_after_fork(const char* dir) {
   print(first);
   print(client->execute(command, first.call));
   print(client->execute(command, std::chrono::seconds(60)));
-  print(client->execute(std::vector{booking::encode(command)}));
+  print(client->execute(std::vector<Bytes>{booking::encode(command)}));
   client->send({booking::encode(command)}, print);
 
   client.emplace(ClientOptions{.dir = dir, .client = "desk-1"});
