@@ -64,7 +64,7 @@ class ChangeReader {
   struct HistoryDiscarded : std::exception {};
   static constexpr std::chrono::milliseconds kPause{10};
   // A commit writes every index page that was touched, so large transactions are much cheaper for each event.
-  static constexpr std::size_t kPageBytes = std::size_t{256} << 10, kTransactionBytes = std::size_t{16} << 20;
+  static constexpr std::size_t kPageBytes = std::size_t{256} << 10, kTransactionBytes = std::size_t{64} << 20;
 
   int read() {
     expect_same_history();

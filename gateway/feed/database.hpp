@@ -39,15 +39,27 @@ class Database {
   virtual void run(const std::string& sql, const std::vector<Value>& parameters = {},
                    const OnRow& on_row = nullptr) = 0;
   // Runs a statement that has "{}" in the place of a table. Its columns are named column1, column2 and so on, and
-  // `values` has its rows one after the other. The rows may be split over several runs. `sql` must be a
-  // literal, because its address names the prepared statement.
-  virtual void run_on_rows(const char* sql, std::size_t columns, std::span<const Value> values) = 0;
+  // `values` has its rows one after the other, with null for NULL. The rows may be split over several runs. `sql` must
+  // be a literal, because its address names the prepared statement.
+  virtual void run_on_rows(const char* sql, std::size_t columns, std::span<const char* const> values) = 0;
   // Begins a transaction in which each statement sees what others have committed. The statement COMMIT ends it.
   virtual void begin_write() = 0;
+  // Whether CREATE TABLE would find that name taken. It needs no right to create a table.
+  virtual bool has_table(const std::string& name) = 0;
+  // The end of CREATE TABLE, for short rows that are often updated by their primary key.
+  virtual std::string options_for_updates() const = 0;
   // Makes other callers of this function wait until the transaction ends.
   virtual void lock_schema() = 0;
   // True once the database's file was deleted or replaced. Nobody would see what this connection writes.
   virtual bool is_gone() { return false; }
+
+ protected:
+  static const char* c_string_of(const Value& value) { return value ? value->c_str() : nullptr; }
+  bool has_rows(const std::string& sql, const std::vector<Value>& parameters) {
+    bool has_any = false;
+    run(sql, parameters, [&](std::span<const std::string_view>) { return has_any = true; });
+    return has_any;
+  }
 };
 
 // Creates an empty, private database, unless the file exists. SQLite gives its -wal and -shm files the same mode.

@@ -42,16 +42,16 @@ bool is_transient(std::string_view sqlstate) {
 }
 
 // Returns every `stride`-th value as an array, in the form of PostgreSQL's manual, §8.15.6.
-std::string array_of(std::span<const Database::Value> values, std::size_t stride) {
+std::string array_of(std::span<const char* const> values, std::size_t stride) {
   std::string array = "{";
   for (std::size_t i = 0; i < values.size(); i += stride) {
     if (i > 0) array += ',';
-    if (!values[i]) {
+    if (values[i] == nullptr) {
       array += "NULL";
       continue;
     }
     array += '"';
-    for (const char c : *values[i]) {
+    for (const char c : std::string_view(values[i])) {
       if (c == '"' || c == '\\') array += '\\';
       array += c;
     }
@@ -66,14 +66,13 @@ class Postgresql final : public Database {
  public:
   explicit Postgresql(const std::string& address) : connection_(connect_to(address), PQfinish) {
     if (PQstatus(connection_.get()) != CONNECTION_OK) throw failure(DatabaseError::Kind::cannot_connect);
-    PQsetNoticeProcessor(
-        connection_.get(), [](void*, const char*) {}, nullptr);  // hides notices such as "exists, skipping"
+    PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);  // libpq would print them raw
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
     std::vector<const char*> values;
     values.reserve(parameters.size());
-    for (const Value& value : parameters) values.push_back(value ? value->c_str() : nullptr);
+    for (const Value& value : parameters) values.push_back(c_string_of(value));
     const Result result = checked(PQexecParams(connection_.get(), sql.c_str(), static_cast<int>(values.size()), nullptr,
                                                values.data(), nullptr, nullptr, 0));
     std::vector<std::string_view> row(PQnfields(result.get()));
@@ -84,7 +83,7 @@ class Postgresql final : public Database {
   }
 
   // An array for each column keeps the statement short, so the server has little to parse and to plan.
-  void run_on_rows(const char* sql, std::size_t columns, std::span<const Value> values) override {
+  void run_on_rows(const char* sql, std::size_t columns, std::span<const char* const> values) override {
     if (values.empty()) return;
     std::vector<Value> arrays;
     std::vector<std::string> parameters, names;
@@ -104,7 +103,12 @@ class Postgresql final : public Database {
                    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '30s'; "
                    "SET LOCAL enable_hashjoin = off; SET LOCAL enable_mergejoin = off; SET LOCAL jit = off"));
   }
-  // CREATE TABLE IF NOT EXISTS fails if another transaction creates the table meanwhile. Any lock number would do.
+  bool has_table(const std::string& name) override {
+    return has_rows("SELECT 1 FROM pg_tables WHERE tablename = $1 AND schemaname = current_schema()", {name});
+  }
+  // With room in its page, an updated row needs no new entry in the index.
+  std::string options_for_updates() const override { return "WITH (fillfactor = 75)"; }
+  // CREATE TABLE fails if another transaction creates the table meanwhile. Any lock number would do.
   void lock_schema() override { run("SELECT pg_advisory_xact_lock(7093842212345671)", {}, nullptr); }
 
  private:

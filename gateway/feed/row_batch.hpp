@@ -1,58 +1,48 @@
-// Collects the rows of one SQL statement, so that many events cost the database one round trip and one plan.
+// Collects the rows of one SQL statement, so that many events cost the database few round trips and plans.
 #pragma once
 
-#include <algorithm>
-#include <map>
-#include <utility>
+#include <initializer_list>
 
 #include "gateway/feed/database.hpp"
 
 namespace breakwater::feed {
 
-// Holds one row for each key. It writes them in the order of the keys, which keeps the pages of an index together.
+// Writes one row for each key, in the order of the keys. So a large batch visits each page of an index once, even if
+// the keys came at random. The rows are packed, so that a large batch fits into memory.
 class RowBatch {
  public:
-  using Row = std::vector<Database::Value>;
-  using Key = std::pair<std::string, std::string>;  // the second part may be empty
-  using Rows = std::map<Key, Row>;
+  using Value = std::optional<std::string_view>;    // nothing: NULL. A text has no zero byte.
+  enum class Keeps : std::uint8_t { last, first };  // which of the rows with one key
 
-  // `statement` is one for Database::run_on_rows().
-  explicit RowBatch(const char* statement) : statement_(statement) {}
+  // `statement` is one for Database::run_on_rows(). The key is the first `key_columns` of its `columns`.
+  RowBatch(std::size_t columns, std::size_t key_columns, Keeps keeps, const char* statement)
+      : columns_(columns), key_columns_(key_columns), keeps_(keeps), statement_(statement) {}
 
-  void set(Key key, auto&&... values) {
-    rows_.insert_or_assign(std::move(key), row_of(std::forward<decltype(values)>(values)...));
-  }
-  void add_if_new(Key key, auto&&... values) {
-    rows_.try_emplace(std::move(key), row_of(std::forward<decltype(values)>(values)...));
-  }
-  // Forgets the rows whose key begins with `first`.
-  void erase(const std::string& first) {
-    for (auto row = rows_.lower_bound({first, ""}); row != rows_.end() && row->first.first == first;)
-      row = rows_.erase(row);
-  }
-  std::size_t size() const { return rows_.size(); }
-  Rows take() { return std::exchange(rows_, {}); }
+  void add(std::initializer_list<Value> row);
+  // Forgets the rows so far whose first column is `first`.
+  void erase(std::string_view first);
+  std::size_t bytes() const { return packed_.size() + entries_.size() * sizeof(Entry); }
+  // Moves the rows into a new batch.
+  RowBatch take();
 
-  // Any thread. Throws DatabaseError.
-  void write(Rows rows, Database& database) const {
-    if (rows.empty()) return;
-    const std::size_t columns = rows.begin()->second.size();
-    Row values;
-    values.reserve(rows.size() * columns);
-    for (auto& [key, row] : rows) std::ranges::move(row, std::back_inserter(values));
-    database.run_on_rows(statement_, columns, values);
-  }
+  // Throws DatabaseError.
+  void write(Database& database) &&;
 
  private:
-  static Row row_of(auto&&... values) {
-    Row row;
-    row.reserve(sizeof...(values));
-    (row.emplace_back(std::forward<decltype(values)>(values)), ...);
-    return row;
-  }
+  struct Entry {
+    std::size_t offset;  // in `packed_`, so a later entry has a larger one
+    std::uint32_t key_bytes;
+    bool is_erasure;
+  };
+  void pack(Value value);
+  std::string_view key_of(const Entry& entry) const { return {packed_.data() + entry.offset, entry.key_bytes}; }
+  void fold();
 
+  std::size_t columns_, key_columns_;
+  Keeps keeps_;
   const char* statement_;
-  Rows rows_;
+  std::string packed_;  // each value is a byte that says whether it is NULL, its text, and a zero byte
+  std::vector<Entry> entries_;
 };
 
 }  // namespace breakwater::feed

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <ranges>
 
 #include "gateway/feed/database.hpp"
 #include "sdk/config/file_stamp.hpp"
@@ -52,11 +53,11 @@ class Sqlite final : public Database {
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
-    execute(sql, parameters, on_row);
+    execute(sql, parameters | std::views::transform(c_string_of), on_row);
   }
 
   // Each run has a power of two of rows, so that only a few statements stay prepared.
-  void run_on_rows(const char* sql, std::size_t columns, std::span<const Value> values) override {
+  void run_on_rows(const char* sql, std::size_t columns, std::span<const char* const> values) override {
     constexpr std::size_t kMaxRows = 128;
     while (!values.empty()) {
       const std::size_t count = columns * std::bit_floor(std::min(values.size() / columns, kMaxRows));
@@ -68,7 +69,11 @@ class Sqlite final : public Database {
   }
 
   void begin_write() override { run("BEGIN IMMEDIATE", {}, nullptr); }
-  void lock_schema() override {}  // a writer locks the whole file
+  bool has_table(const std::string& name) override {
+    return has_rows("SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = $1 COLLATE NOCASE", {name});
+  }
+  std::string options_for_updates() const override { return "WITHOUT ROWID"; }  // one tree holds the key and the row
+  void lock_schema() override {}                                                // a writer locks the whole file
 
   // The write-ahead log appears with the first transaction, and stays while a connection is open.
   bool is_gone() override {
@@ -83,12 +88,11 @@ class Sqlite final : public Database {
     void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
   };
 
-  void execute(const std::string& sql, std::span<const Value> parameters, const OnRow& on_row) {
+  void execute(const std::string& sql, auto&& parameters, const OnRow& on_row) {
     if (sqlite3_get_autocommit(connection_.get()) != 0) expect_writable_index();
     const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> statement(prepared(sql), sqlite3_reset);
     int index = 0;
-    for (const Value& value : parameters)
-      sqlite3_bind_text(statement.get(), ++index, value ? value->c_str() : nullptr, -1, SQLITE_STATIC);
+    for (const char* const value : parameters) sqlite3_bind_text(statement.get(), ++index, value, -1, SQLITE_STATIC);
     std::vector<std::string_view> row(sqlite3_column_count(statement.get()));
     int code = SQLITE_OK;
     while ((code = sqlite3_step(statement.get())) == SQLITE_ROW) {

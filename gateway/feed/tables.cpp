@@ -1,26 +1,17 @@
 #include "gateway/feed/tables.hpp"
 
+#include <algorithm>
 #include <array>
 #include <future>
-#include <nlohmann/json.hpp>
+#include <ranges>
+#include <utility>
 
 #include "gateway/feed/row_batch.hpp"
+#include "gateway/feed/table_event.hpp"
 
 namespace breakwater::feed {
 
 namespace {
-
-constexpr std::array kSchema = {
-    "CREATE TABLE voyages (voyage TEXT PRIMARY KEY, closed BOOLEAN NOT NULL)",
-    "CREATE TABLE suites (voyage TEXT NOT NULL, suite TEXT NOT NULL, class TEXT NOT NULL, closed BOOLEAN NOT NULL, "
-    "booking TEXT, PRIMARY KEY (voyage, suite))",
-    "CREATE TABLE bookings (booking TEXT PRIMARY KEY, voyage TEXT NOT NULL, class TEXT NOT NULL, suite TEXT, "
-    "state TEXT NOT NULL, client TEXT, hold_expires TEXT, changed_at TEXT NOT NULL, slot BIGINT NOT NULL, "
-    "place BIGINT NOT NULL)",
-    "CREATE TABLE booking_voyages (booking TEXT NOT NULL, voyage TEXT NOT NULL, position INTEGER NOT NULL, "
-    "PRIMARY KEY (booking, voyage))",
-    "CREATE INDEX bookings_of_voyage ON bookings (voyage)",
-    "CREATE INDEX booking_voyages_of_voyage ON booking_voyages (voyage)"};
 
 // Folds events into the rows that they change, and writes those in a few statements.
 class TableWriter {
@@ -29,13 +20,11 @@ class TableWriter {
 
   // `place` orders the events of one slot.
   void apply(std::string_view json, std::size_t place) {
-    constexpr std::size_t kMaxHeldRows = 4096;
-    event_ = nlohmann::json::parse(json, nullptr, false);
-    if (!event_.contains("voyages"))
-      throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
+    constexpr std::size_t kMaxHeldBytes = std::size_t{24} << 20;
+    event_ = parse_table_event(json);
     place_ = std::to_string(place);
 
-    const std::string type = name("type");
+    const std::string_view type = *event_.type;
     if (type == "opened" || type == "extended") add_suites();
     else if (type == "closed") close_voyage();
     else if (type.starts_with("suite_")) set_closed(type == "suite_closed");
@@ -43,23 +32,26 @@ class TableWriter {
     else if (type == "cancelled" || type == "hold_expired") end_booking(type);
     else keep_booking(type == "waitlisted" ? "waiting" : type == "prolonged" ? "held" : type);
 
-    if (std::ranges::any_of(batches(), [](const RowBatch* batch) { return batch->size() >= kMaxHeldRows; }))
+    if (std::ranges::fold_left(batches() | std::views::transform(&RowBatch::bytes), 0UZ, std::plus{}) >= kMaxHeldBytes)
       write_in_background();
   }
 
   void flush() { take_rows()(); }
 
  private:
+  using Value = RowBatch::Value;
+  using enum RowBatch::Keeps;
+
   // The database works while the next events are parsed.
   void write_in_background() { writing_ = std::async(std::launch::async, take_rows()); }
 
   // Waits until the database is free. Returns a function that writes the rows that are held now.
   std::function<void()> take_rows() {
     if (writing_.valid()) writing_.get();
-    std::vector<std::pair<RowBatch*, RowBatch::Rows>> all;
-    for (RowBatch* batch : batches()) all.emplace_back(batch, batch->take());
+    std::vector<RowBatch> all;
+    for (RowBatch* batch : batches()) all.push_back(batch->take());
     return [this, all = std::move(all)]() mutable {
-      for (auto& [batch, rows] : all) batch->write(std::move(rows), database_);
+      for (RowBatch& batch : std::exchange(all, {})) std::move(batch).write(database_);
     };
   }
 
@@ -69,27 +61,17 @@ class TableWriter {
             &saved_bookings_, &moved_bookings_, &released_voyages_, &taken_voyages_};
   }
 
-  Database::Value text(const char* key) const {
-    const auto found = event_.find(key);
-    if (found == event_.end() || found->is_null()) return std::nullopt;
-    return found->is_string() ? found->get<std::string>() : std::to_string(found->get<std::uint64_t>());
-  }
-  std::string name(const char* key) const { return text(key).value_or(""); }
-
   void add_suites() {
-    const std::string voyage = name("voyage"), suite_class = name("class");
-    new_voyages_.set({voyage, ""}, voyage);
-    for (const std::string suite : event_.at("suites")) new_suites_.set({voyage, suite}, voyage, suite, suite_class);
+    new_voyages_.add({event_.voyage});
+    for (const std::string& suite : event_.suites) new_suites_.add({event_.voyage, suite, event_.suite_class});
   }
 
-  void set_closed(bool is_closed) {
-    closed_suites_.set({name("voyage"), name("suite")}, text("voyage"), text("suite"), is_closed ? "1" : "0");
-  }
+  void set_closed(bool is_closed) { closed_suites_.add({event_.voyage, event_.suite, is_closed ? "1" : "0"}); }
 
   // The voyage's rows in `suites` stay as a record. A booking that has other voyages gets a new first voyage.
   void close_voyage() {
     flush();
-    const std::vector<Database::Value> voyage{text("voyage")};
+    const std::vector<Database::Value> voyage{event_.voyage};
     database_.run("INSERT INTO voyages VALUES ($1, TRUE) ON CONFLICT (voyage) DO UPDATE SET closed = TRUE", voyage);
     database_.run("DELETE FROM booking_voyages WHERE voyage = $1", voyage);
     database_.run(
@@ -99,71 +81,75 @@ class TableWriter {
         voyage);
   }
 
-  void keep_booking(const std::string& state) {
-    save_booking(state, text("hold_expires"));
+  void keep_booking(std::string_view state) {
+    save_booking(state, event_.hold_expires);
     take_voyages();
   }
 
-  void end_booking(const std::string& state) {
-    release_voyages("voyages", text("suite"));
+  void end_booking(std::string_view state) {
+    release_voyages(event_.voyages, event_.suite);
     save_booking(state, std::nullopt);
   }
 
   void move_booking() {
-    release_voyages("from_voyages", text("from_suite"));
-    moved_bookings_.set({name("booking"), ""}, text("booking"), text("voyage"), text("class"), text("suite"),
-                        text("time"), text("slot"), place_);
+    release_voyages(event_.from_voyages, event_.from_suite);
+    moved_bookings_.add(
+        {event_.booking, event_.voyage, event_.suite_class, event_.suite, event_.time, event_.slot, place_});
     take_voyages();
   }
 
   // An id can be used again after its booking has ended. The new booking then takes the row.
-  void save_booking(const std::string& state, const Database::Value& hold_expires) {
-    const std::string booking = name("booking");
-    moved_bookings_.erase(booking);
-    saved_bookings_.set({booking, ""}, booking, text("voyage"), text("class"), text("suite"), state, text("client"),
-                        hold_expires, text("time"), text("slot"), place_);
+  void save_booking(std::string_view state, Value hold_expires) {
+    moved_bookings_.erase(booking());
+    saved_bookings_.add({booking(), event_.voyage, event_.suite_class, event_.suite, state, event_.client, hold_expires,
+                         event_.time, event_.slot, place_});
   }
 
   void take_voyages() {
-    const std::string booking = name("booking");
-    for (std::size_t position = 0; const std::string voyage : event_.at("voyages"))
-      taken_voyages_.add_if_new({booking, voyage}, booking, voyage, std::to_string(++position));
-    set_occupant("voyages", text("suite"), booking);
+    for (std::size_t position = 0; const std::string& voyage : event_.voyages)
+      taken_voyages_.add({booking(), voyage, std::to_string(++position)});
+    set_occupant(event_.voyages, event_.suite, booking());
   }
 
-  void release_voyages(const char* voyages_key, const Database::Value& suite) {
-    const std::string booking = name("booking");
-    taken_voyages_.erase(booking);
-    released_voyages_.set({booking, ""}, booking);
-    set_occupant(voyages_key, suite, std::nullopt);
+  void release_voyages(const std::vector<std::string>& voyages, Value suite) {
+    taken_voyages_.erase(booking());
+    released_voyages_.add({booking()});
+    set_occupant(voyages, suite, std::nullopt);
   }
 
-  void set_occupant(const char* voyages_key, const Database::Value& suite, const Database::Value& occupant) {
+  void set_occupant(const std::vector<std::string>& voyages, Value suite, Value occupant) {
     if (!suite) return;  // the booking is on the waiting list
-    for (const std::string voyage : event_.at(voyages_key)) occupants_.set({voyage, *suite}, voyage, suite, occupant);
+    for (const std::string& voyage : voyages) occupants_.add({voyage, suite, occupant});
   }
+
+  std::string_view booking() const { return Value(event_.booking).value_or(""); }
 
   Database& database_;
-  nlohmann::json event_;
+  TableEvent event_;
   std::string place_;
 
   // Before ON CONFLICT, SQLite needs a WHERE.
-  RowBatch new_voyages_{"INSERT INTO voyages SELECT column1, FALSE FROM {} WHERE TRUE ON CONFLICT DO NOTHING"};
-  RowBatch new_suites_{"INSERT INTO suites SELECT column1, column2, column3, FALSE, NULL FROM {}"};
+  RowBatch new_voyages_{1, 1, last,
+                        "INSERT INTO voyages SELECT column1, FALSE FROM {} WHERE TRUE ON CONFLICT DO NOTHING"};
+  RowBatch new_suites_{3, 2, last, "INSERT INTO suites SELECT column1, column2, column3, FALSE, NULL FROM {}"};
   RowBatch closed_suites_{
-      "UPDATE suites SET closed = (column3 = '1') FROM {} WHERE voyage = column1 AND suite = column2"};
-  RowBatch occupants_{"UPDATE suites SET booking = column3 FROM {} WHERE voyage = column1 AND suite = column2"};
+      3, 2, last, "UPDATE suites SET closed = (column3 = '1') FROM {} WHERE voyage = column1 AND suite = column2"};
+  RowBatch occupants_{3, 2, last,
+                      "UPDATE suites SET booking = column3 FROM {} WHERE voyage = column1 AND suite = column2"};
   RowBatch saved_bookings_{
+      10, 1, last,
       "INSERT INTO bookings SELECT column1, column2, column3, column4, column5, column6, column7, column8, "
       "CAST(column9 AS BIGINT), CAST(column10 AS BIGINT) FROM {} WHERE TRUE ON CONFLICT (booking) DO UPDATE SET "
       "voyage = excluded.voyage, class = excluded.class, suite = excluded.suite, state = excluded.state, "
       "client = excluded.client, hold_expires = excluded.hold_expires, changed_at = excluded.changed_at, "
       "slot = excluded.slot, place = excluded.place"};
   RowBatch moved_bookings_{
+      7, 1, last,
       "UPDATE bookings SET voyage = column2, class = column3, suite = column4, changed_at = column5, "
       "slot = CAST(column6 AS BIGINT), place = CAST(column7 AS BIGINT) FROM {} WHERE booking = column1"};
-  RowBatch released_voyages_{"DELETE FROM booking_voyages WHERE booking IN (SELECT column1 FROM {})"};
+  RowBatch released_voyages_{1, 1, last, "DELETE FROM booking_voyages WHERE booking IN (SELECT column1 FROM {})"};
   RowBatch taken_voyages_{
+      3, 2, first,
       "INSERT INTO booking_voyages SELECT column1, column2, CAST(column3 AS INTEGER) FROM {} WHERE TRUE "
       "ON CONFLICT DO NOTHING"};
   std::future<void> writing_;  // it comes last, because its destructor waits for a thread that uses the others
@@ -172,7 +158,20 @@ class TableWriter {
 }  // namespace
 
 void create_tables(Database& database) {
-  for (const char* const statement : kSchema) database.run(statement);
+  database.run("CREATE TABLE voyages (voyage TEXT PRIMARY KEY, closed BOOLEAN NOT NULL)");
+  database.run(
+      "CREATE TABLE suites (voyage TEXT NOT NULL, suite TEXT NOT NULL, class TEXT NOT NULL, closed BOOLEAN NOT NULL, "
+      "booking TEXT, PRIMARY KEY (voyage, suite)) " +
+      database.options_for_updates());
+  database.run(
+      "CREATE TABLE bookings (booking TEXT PRIMARY KEY, voyage TEXT NOT NULL, class TEXT NOT NULL, suite TEXT, "
+      "state TEXT NOT NULL, client TEXT, hold_expires TEXT, changed_at TEXT NOT NULL, slot BIGINT NOT NULL, "
+      "place BIGINT NOT NULL)");
+  database.run(
+      "CREATE TABLE booking_voyages (booking TEXT NOT NULL, voyage TEXT NOT NULL, position INTEGER NOT NULL, "
+      "PRIMARY KEY (booking, voyage))");
+  database.run("CREATE INDEX bookings_of_voyage ON bookings (voyage)");
+  database.run("CREATE INDEX booking_voyages_of_voyage ON booking_voyages (voyage)");
 }
 
 void empty_tables(Database& database) {
