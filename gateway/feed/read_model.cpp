@@ -112,9 +112,11 @@ void ReadModel::connect() {
   has_connected_ = true;
   database_->begin_write();
   database_->lock_schema();
-  database_->run(
-      "CREATE TABLE IF NOT EXISTS progress (one INTEGER PRIMARY KEY, cluster TEXT NOT NULL, slot BIGINT NOT NULL, "
-      "name TEXT NOT NULL, version INTEGER NOT NULL)");
+  if (!database_->has_table("progress")) {  // PostgreSQL's IF NOT EXISTS would need the right to create
+    database_->run(
+        "CREATE TABLE progress (one INTEGER PRIMARY KEY, cluster TEXT NOT NULL, slot BIGINT NOT NULL, "
+        "name TEXT NOT NULL, version INTEGER NOT NULL)");
+  }
   bool is_new = true;
   database_->run("SELECT * FROM progress", {}, [&](std::span<const std::string_view> row) {
     if (row.size() != 5 || row[4] != kTablesVersion)

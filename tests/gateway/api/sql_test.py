@@ -147,6 +147,25 @@ class Sql(ApiTest):
                 )
                 self.assertEqual(self.rows(target, "SELECT voyage, suite FROM suites WHERE closed"), [("N3", "S1")])
 
+    def test_a_role_that_cannot_create_tables_keeps_them_up_to_date(self):
+        if not postgresql:
+            self.skipTest(why_no_postgresql())
+        self.start_small()
+        target = postgresql.url(postgresql.new_database())
+        self.cluster.run("changes", "--to", target)
+        self.rows(
+            target,
+            "REVOKE CREATE ON SCHEMA public FROM PUBLIC; CREATE ROLE writer LOGIN PASSWORD 'word'; "
+            "GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO writer",
+        )
+        self.cluster.reserve(1)
+        self.cluster.run("changes", "--to", target.replace("site@", "writer:word@"))
+        self.assertEqual(self.rows(target, "SELECT booking FROM bookings"), [("1",)])
+
+        self.rows(target, "CREATE SCHEMA second")  # it comes before the tables in `public`, and gets its own
+        self.cluster.run("changes", "--to", target + "&options=-csearch_path%3Dsecond,public")
+        self.assertEqual(self.rows(target, "SELECT booking FROM second.bookings"), [("1",)])
+
     def test_a_mistake_at_the_start_gets_one_line(self):
         self.cluster.init()
 
