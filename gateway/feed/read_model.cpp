@@ -22,7 +22,8 @@ std::unique_ptr<Database> open_target(const std::string& target) {
   const std::string kind = target.substr(0, colon), rest = target.substr(std::min(colon + 1, target.size()));
   if (kind == "sqlite" && !rest.empty()) {
     std::unique_ptr<Database> database = open_sqlite(rest);
-    database->run("PRAGMA cache_size = -32768");  // in KiB; a transaction that outgrows it writes pages twice
+    database->run("PRAGMA cache_size = -131072");  // in KiB; a transaction that outgrows it writes pages twice
+    database->run("PRAGMA temp_store = MEMORY");   // or each statement would save the pages that it changes in a file
     return database;
   }
   if ((kind == "postgresql" || kind == "postgres") && !rest.empty())
