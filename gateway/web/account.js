@@ -37,6 +37,8 @@ const BOOKING = /^(?:Booking )?(\S+) (?:asks for|gets suite|is refused|repeats|d
 
 /** @type {(events: Event[], field?: "replica" | "peer" | "author" | "accused") => Party[]} */
 const idsOf = (events, field = "replica") => sortedIds(events.map((event) => event[field]));
+/** @param {Event} proof */
+const isProofOfVotes = ({ kind }) => /^conflicting_(prepares|commits|prepare_commit)$/.test(kind);
 /** @type {(events: Event[]) => number} */
 const firstTimeOf = (events) => events.reduce((first, { t }) => Math.min(first, t), Infinity);
 /** @type {(events: Event[], keyOf: (event: Event) => unknown) => number} */
@@ -172,6 +174,7 @@ export function factsOf(events, ofClients) {
     liars,
     accused,
     hasLie: liars.length > 0,
+    liesAreVotes: lies.length === 0 && equivocations.length === 0 && proofs.every(isProofOfVotes),
     liedAt: firstTimeOf([...told, ...proofs]),
     falseVoters: idsOf(told).filter((id) => !liars.includes(id)),
     falseRepliers: idsOf(replies.filter(({ lie }) => isFalse(lie))),

@@ -30,11 +30,12 @@ function interestOf(topic, facts, { log, group, isBroken, conflicts, differences
   if (isBroken && (facts.isDecidedTwice || conflicts?.some(({ slot }) => slot === topic.slot)))
     return [9, "decided twice"];
   if (facts.hasFalseAnswer) return [8, "a false answer"];
-  if (facts.hasLie) return [7, "a lie"];
+  if (facts.hasLie && !facts.liesAreVotes) return [7, "a lie"];
   /** @param {Topic} other */
   const isLieInView = ({ key, slot, view }) =>
     slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
   if (facts.spansViews && log.topics.values().some(isLieInView)) return [7, `more than one ${viewWord}`];
+  if (facts.hasLie) return [6.5, "false votes"]; // with a proof
   if (facts.falseVoters.length > 0) return [6, "false votes"];
   if (facts.falseRepliers.length > 0) return [5, "a false reply"];
   if (facts.spansViews) return [4, `more than one ${viewWord}`];

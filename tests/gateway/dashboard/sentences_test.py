@@ -78,7 +78,8 @@ class FirstMoves(BrowserTest):
         self.do("book")
         self.browser.click("#tab-messages")
         wait_until(lambda: len(self.browser.texts("#topic option")) > 8, "more slots are decided")
-        self.assertEqual([one for one in self.browser.texts("#topic option") if "a lie" in one], ["Slot 3: a lie"])
+        slots = self.browser.texts("#topic option[value^=slot]")
+        self.assertEqual([label for label in slots if "a lie" in label], ["Slot 3: a lie"])
 
     def test_the_token_of_a_restarted_gateway_works_at_once(self):
         self.cluster.launch("--fault-injection")
