@@ -85,7 +85,6 @@ class Fork(BrowserTest):
         self.see("h1", "^Healthy")
         self.do("lie")
         self.see("#headline", "^Replica 0 lied and is convicted")
-        self.do("clear")
         self.do("engine")
         self.browser.click("#anyway")
         self.see("#summary", "Raft with 4")
@@ -98,6 +97,7 @@ class Fork(BrowserTest):
         self.assertNotRegex(self.browser.text("header, #evidence"), "is convicted|signed both")
         self.assertEqual(self.browser.texts("#replicas .byzantine"), [])
 
+    @full_tier
     def test_a_simulation_that_stops_at_the_fork_claims_no_double_sale(self):
         recording = self.cluster.tmp / "run.txt"
         words = "--engine raft --seed 3 --profile calm --commands 20 --byzantine 0=equivocate"

@@ -81,6 +81,7 @@ class FirstMoves(BrowserTest):
         slots = self.browser.texts("#topic option[value^=slot]")
         self.assertEqual([label for label in slots if "a lie" in label], ["Slot 3: a lie"])
 
+    @full_tier
     def test_the_token_of_a_restarted_gateway_works_at_once(self):
         self.cluster.launch("--fault-injection")
         self.open_page()
