@@ -78,8 +78,10 @@ function contrastOf({ element, kind, boxes }) {
 function framesOf(element) {
   const isPage = element === document.documentElement;
   if (element instanceof SVGSVGElement && element.ownerSVGElement) {
-    const { e: x, f: y } = /** @type {DOMMatrix} */ (element.getScreenCTM());
-    return { port: new DOMRect(x, y, element.width.baseVal.value, element.height.baseVal.value) };
+    // The browsers disagree about the box of a nested drawing, so this reads its attributes.
+    const { left, top } = element.ownerSVGElement.getBoundingClientRect();
+    const [x, y, width, height] = ["x", "y", "width", "height"].map((name) => element[name].baseVal.value);
+    return { port: new DOMRect(left + x, top + y, width, height) };
   }
   const { x, y } = isPage ? new DOMRect() : element.getBoundingClientRect(),
     [left, top] = [x + element.clientLeft, y + element.clientTop];
