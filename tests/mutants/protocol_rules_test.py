@@ -9,9 +9,11 @@ import unittest
 
 from rig import IS_FULL_TIER, ROOT, run_program
 
-# The table of shipped attacks has rows such as "| `twins` | safe, except under `duplicate-signers` |".
-ROWS = re.findall(r"(?m)^\| `(\S+)` \| .*except under (.*)", (ROOT / "docs/scenarios.md").read_text(encoding="utf-8"))
-PAIRS = [(attack, mutant) for attack, outcome in ROWS for mutant in re.findall(r"`(\S+)`", outcome)]
+PAIRS = [
+    (file.stem, mutant)
+    for file in sorted(ROOT.glob("lab/scenario/attacks/*.toml"))
+    for mutant in re.findall(r"(?m)^# Mutant: (\S+)", file.read_text(encoding="utf-8"))
+]
 WITHOUT_FORK = {"f-replies", "re-execute"}  # these harm the answers, and the logs still agree
 ONLY_SIMULATED = {"re-execute"}  # the stores still agree, so only the simulator sees the second execution
 QUICK_LIVE = ("commit-at-2f", "no-commit")
@@ -73,7 +75,7 @@ class Attacked(LabTest):
     def check_pairs(self, pairs, *flags):
         for attack, mutant in pairs:
             with self.subTest(attack, mutant=mutant):
-                text = (ROOT / f"lab/scenario/attacks/{attack.replace('-', '_')}.toml").read_text(encoding="utf-8")
+                text = (ROOT / f"lab/scenario/attacks/{attack}.toml").read_text(encoding="utf-8")
                 verdict = self.play(text, "--mutant", mutant, *flags)
                 if mutant in WITHOUT_FORK:
                     self.assertEqual((verdict["safe"], verdict["conflicts"]), (False, []), verdict)
@@ -86,9 +88,8 @@ class Attacked(LabTest):
                 self.assertIsNone(verdict["violation"])
                 self.assertLessEqual(set(verdict["convicted"]), set(tomllib.loads(text).get("byzantine", [])))
 
-    def test_the_document_pairs_attacks_only_with_rules_of_the_protocol(self):
-        files = ROOT.glob("lab/scenario/attacks/*.toml")
-        self.assertEqual(len(PAIRS), sum(file.read_text(encoding="utf-8").count("\n# Mutant: ") for file in files))
+    def test_attacks_name_only_rules_of_the_protocol(self):
+        self.assertIn(("twins", "duplicate-signers"), PAIRS)
         self.assertLessEqual({mutant for _, mutant in PAIRS}, set(protocol_rules()) | WITHOUT_FORK)
 
     def test_each_pair_shows_its_harm_in_the_simulator(self):

@@ -92,13 +92,14 @@ class Documents(unittest.TestCase):
         names = re.findall(
             r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "include/breakwater/booking.hpp").read_text(encoding="utf-8")
         )
-        page = (ROOT / "docs/booking.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs/integrate/booking.md").read_text(encoding="utf-8")
         self.assertIn("reserve", names)
         self.assertEqual([name for name in names if f"`{name}" not in page], [])
 
     def test_the_specification_names_functions_that_exist(self):
         models = "".join(
-            (ROOT / "docs/spec" / name).read_text(encoding="utf-8") for name in ("pbft.py", "reconfiguration.pml")
+            (ROOT / "docs/design/spec" / name).read_text(encoding="utf-8")
+            for name in ("pbft.py", "reconfiguration.pml")
         )
         code = "".join(
             file.read_text(encoding="utf-8")
@@ -120,6 +121,7 @@ class Documents(unittest.TestCase):
         for text in [
             "`pbft/nothing.cpp`",
             "[x](docs/nothing.md)",
+            "# A heading\n[x](#another-heading)",
             "`breakwater fly`",
             "`a_test_that_was_renamed`",
             "    scripts/nothing --now\n",
@@ -130,9 +132,37 @@ class Documents(unittest.TestCase):
             with self.subTest(text=text), tree({"pbft/a.hpp": text}) as root:
                 self.assertEqual(len(documents.missing(root)), 1)
 
-    def test_the_index_lists_every_page(self):
-        index = (ROOT / "docs/README.md").read_text(encoding="utf-8")
-        self.assertEqual([page.name for page in ROOT.glob("docs/*.md") if page.name not in index + "README.md"], [])
+    def test_messages_and_alerts_name_headings_that_exist(self):
+        page = {"docs/a.md": "# A page\n## A reader's disk\n"}
+        for name, text in [
+            ("cli/a.cpp", 'fail("see docs/a.md, \\"A "\n     "%s disk\\"");'),
+            ("cli/a.hpp", '// See docs/a.md,\n// "A %s disk".'),
+            ("scripts/a", "echo \"see docs/a.md, 'A %s disk'\""),
+            ("docs/alerts.yml", "runbook: a.md#a-%s-disk"),
+        ]:
+            for word, objections in [("readers", 0), ("lost", 1)]:
+                with self.subTest(name, word=word), tree(page | {name: text % word}) as root:
+                    self.assertEqual(len(documents.missing(root)), objections)
+
+    def test_the_readme_lists_every_page(self):
+        readme = (ROOT / "README.md").read_text(encoding="utf-8")
+        pages = [page.relative_to(ROOT) for page in ROOT.glob("docs/*/**/*.md")]
+        self.assertEqual([page for page in pages if f"({page})" not in readme], [])
+
+    def test_pages_are_short(self):
+        words = {page: len(page.read_text(encoding="utf-8").split()) for page in documents.documents(ROOT)}
+        self.assertEqual({page: count for page, count in words.items() if count > 3000}, {})
+        self.assertLessEqual(sum(words[page] for page in ROOT.glob("docs/use/*.md")), 13000)
+
+    def test_exactly_the_keys_of_cluster_toml_are_described(self):
+        def found(pattern, files):
+            return {key for file in ROOT.glob(files) for key in re.findall(pattern, file.read_text(encoding="utf-8"))}
+
+        keys = found(r'\b(?:number|whole|text|flag|blobs|one_of|hex<\w+>)\("(\w+)"', "sdk/config/cluster_config.cpp")
+        keys |= found(r"BREAKWATER_SETTING\((\w+), k", "replica/reconfig/settings.cpp")
+        keys |= found(r'ServiceSetting k\w+\{"(\w+)"', "include/breakwater/*.hpp")
+        first_cells = found(r"(?m)^\| (`.*?) \|", "docs/operate/settings.md")
+        self.assertEqual(set(re.findall(r"`(\w+)`", " ".join(first_cells))), keys)
 
 
 class Assertions(unittest.TestCase):

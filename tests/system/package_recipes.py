@@ -12,7 +12,7 @@ GATEWAY_DIR = "/var/lib/breakwater-gateway"
 GATEWAY_URL = "https://gateway.example.com:8443"
 
 
-def block_with(text, document="operations.md"):
+def block_with(text, document="operate/deploy.md"):
     """The only block of code in the document that has this text."""
     (block,) = (block for block in re.findall(r"(?m)(?:^    .*\n)+", (DOCS / document).read_text()) if text in block)
     return textwrap.dedent(block)
@@ -53,7 +53,7 @@ def gateway(site):
 def listen(site):
     host = site.hosts[0]
     (host.root / "etc/default/breakwater-replica").write_text(
-        block_with("BREAKWATER_LISTEN", "operations/network.md").replace("192.168.1.12", "'*'")
+        block_with("BREAKWATER_LISTEN", "operate/network.md").replace("192.168.1.12", "'*'")
     )
     host.as_root("systemctl", "restart", host.unit)
     wait_until(lambda: host.can_connect("127.0.0.1", 7400), "the replica listens on every interface")
@@ -63,7 +63,7 @@ def firewall(site):
     """Behind the example's rules, members and clients connect anew. A client cannot reach the replica port."""
     host = site.hosts[0]
     members = ", ".join(member.address for member in site.hosts.values())
-    rules = (host.root / INSTALLED_DOCS / "operations/nftables.conf").read_text()
+    rules = (host.root / INSTALLED_DOCS / "operate/nftables.conf").read_text()
     (host.root / "nftables.conf").write_text(re.sub(r"members4 = \{.*\}", f"members4 = {{ {members} }}", rules))
     wait_until(lambda: site.counter.can_connect(host.address, 7400), "the replica port is open without the rules")
     for _ in range(2):  # the second time replaces the rules

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/containers.md as they are written. run.py starts these cases in the sandbox."""
+"""Runs the commands of the pages on containers as they are written. run.py starts these cases in the sandbox."""
 
 import contextlib
 import json
@@ -13,7 +13,7 @@ from deploy.containers.engines import BASE, IMAGE, build_image, restart_podman, 
 from deploy.containers.sandbox import ADDRESS, attempt, scratch, shell
 from rig import NO_PROXY, ROOT, get, wait_until
 
-PAGE = (ROOT / "docs/containers.md").read_text()
+PAGES = (ROOT / "docs/use/compose.md").read_text() + (ROOT / "docs/operate/kubernetes.md").read_text()
 IN_GATEWAY = "docker compose exec gateway"
 KUBECTL = "kubectl -n breakwater"
 GROUP = "deploy/kubernetes/group"
@@ -35,7 +35,7 @@ def on_failure_show(command):
 
 
 def section(heading):
-    return PAGE.split(f"# {heading}\n")[1].split("\n#")[0]
+    return PAGES.split(f"# {heading}\n")[1].split("\n#")[0]
 
 
 def follow(heading, cwd=ROOT):
@@ -96,7 +96,7 @@ class Image(Case):
     def test_its_build_sees_all_sources_but_no_cluster(self):
         lines = (ROOT / ".dockerignore").read_text().splitlines()
         self.assertIn("*", lines)
-        for folder in {file.parent.name for file in ROOT.glob("*/README.md")} - {"findings"}:
+        for folder in {file.parent.name for file in ROOT.glob("*/README.md")}:
             self.assertIn("!" + folder, lines)
 
 

@@ -145,8 +145,7 @@ class Simulated(ScenarioTest):
                 with self.subTest(file.name, seed=seed):
                     self.assert_as_expected(play(file.read_text(encoding="utf-8"), "--json", f"--seed={seed}"))
 
-    def test_every_attack_has_a_source_an_expectation_and_a_row_in_the_document(self):
-        document = (ROOT / "docs/scenarios.md").read_text(encoding="utf-8")
+    def test_every_attack_has_a_source_and_an_expectation(self):
         self.assertGreaterEqual(len(ATTACKS), 12)
         for file in ATTACKS:
             with self.subTest(file.name):
@@ -155,7 +154,6 @@ class Simulated(ScenarioTest):
                     self.assertIn(part, text)
                 can_fail = any(part in text for part in ("\n# Mutant: ", "\nstalled = ", "\ntold_twice = false"))
                 self.assertEqual(can_fail, "\nsafe = true" in text)
-                self.assertIn(f"| `{file.stem.replace('_', '-')}` |", document)
 
     def test_a_false_expectation_is_noticed(self):
         for expectation in (

@@ -1,4 +1,4 @@
-"""A project that includes ours with add_subdirectory keeps its own settings. This only configures it."""
+"""A project that includes or fetches ours keeps its own settings. This only configures it."""
 
 import os
 import pathlib
@@ -55,3 +55,13 @@ class Subproject(unittest.TestCase):
         self.assertIn("libbreakwater_client.a", built)
         self.assertNotIn("libbreakwater_server.a", built)
         self.assertNotIn("-Werror", built)
+
+    @unittest.skipUnless((ROOT / ".git").exists(), "it needs a git clone")
+    def test_it_is_fetched_from_a_git_url_as_the_manual_says(self):
+        page = (ROOT / "docs/integrate/cpp.md").read_text()
+        (lines,) = re.findall(r"(?s)```cmake\n(include\(FetchContent\).*?)```", page)
+        commit = subprocess.check_output(["git", "-C", ROOT, "rev-parse", "HEAD"], text=True).strip()
+        lines = lines.replace("https://git.example/breakwater.git GIT_TAG main", f"{ROOT.as_uri()} GIT_TAG {commit}")
+        build = self.configure(PARENT + lines.replace("my_site", "own"))
+        built = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "own"], text=True)
+        self.assertIn("libbreakwater_client.a", built)
