@@ -1,4 +1,4 @@
-# Builds the image from source (docs/containers.md):
+# Builds the image from source (docs/operate/kubernetes.md):
 #   docker build -f Containerfile -t localhost/breakwater .
 # The base must be Debian 12 or 13.
 ARG BASE=debian:12-slim

@@ -1,4 +1,4 @@
-# Four replicas and a gateway, with fault injection, and the lab: things to try. docs/containers.md says how.
+# Four replicas and a gateway, with fault injection, and the lab: things to try. docs/use/compose.md says how.
 #   docker compose up
 name: breakwater
 

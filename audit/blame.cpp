@@ -73,8 +73,9 @@ bool is_accounted_for(std::span<const Conflict> conflicts, std::size_t enough) {
   return true;
 }
 
-// Returns the members convicted before `period` (docs/protocol.md, "A conviction belongs to the member"). The period's
-// configuration must record the conviction, or f+1 members must hold the evidence, which leaked old keys could forge.
+// Returns the members convicted before `period` (docs/design/pbft.md, "A conviction belongs to the member"). The
+// period's configuration must record the conviction, or f+1 members must hold the evidence, which leaked old keys could
+// forge.
 std::set<ReplicaId> convicted_before(const AuditedGroup& group, const Period& period, const HeldConvictions& held) {
   if (period.chain_entry == nullptr) return {};
   const Configuration& configuration = period.chain_entry->configuration;

@@ -1,5 +1,5 @@
 // Executes a group's slots again, up to the last one: from its first slot as far as the archives lead, and otherwise
-// from a trusted checkpoint. docs/audit.md says what that proves.
+// from a trusted checkpoint. docs/operate/audit.md says what that proves.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,18 @@
-// Decides whether an audit may begin at a checkpoint. docs/audit.md, "Why a checkpoint can be trusted", has the proof.
+// Decides whether an audit may begin at a checkpoint. docs/operate/audit.md, "Why a checkpoint can be trusted", says
+// when.
+//
+// The claim is this: after `safe`, each member that is not convicted executed the slots `from` to `to` on the
+// recomputed states.
+//
+// - The verdict needs an intact store of each such member, and `to` is at most the last slot of each. So each has
+//   reached the checkpoint, or the verdict is `indeterminate`.
+// - Each root in these stores is compared with the trusted root, and with the recomputed ones. A difference rules out
+//   `safe`, even if more than f replicas have signed a false state.
+// - A member that fetched a state executed only the slots after it, so the verdict begins after that state too.
+// - The audit executes only slots that it has compared and, under PBFT, whose certificates hold. Equal slots on equal
+//   states give equal results.
+//
+// A test tries to refute this in the simulator.
 #pragma once
 
 #include <map>

@@ -1,6 +1,10 @@
 // A case's floor is its lowest possible cost: the signatures and synced transactions that its protocol requires.
-// docs/performance.md explains the counts. A calibration measures what each of them costs on this machine, in the same
+// A calibration measures what each of them costs on this machine, in the same
 // run as the benchmark's cases.
+//
+// With four PBFT replicas, a slot of r requests needs 12 + r signatures and 16 + r verifications. One call waits for
+// 2.5 round trips, two syncs, five signatures and five verifications. A gateway saves half a round trip. Raft needs two
+// round trips and one sync.
 #pragma once
 
 #include <filesystem>

@@ -37,7 +37,7 @@ Bytes sample_of(const Workload& workload, std::uint64_t number, bool is_read) {
   }
   throw UserError(fmt::format("--reads: only_reads() of this service is {} for each of its sample commands; {}",
                               !is_read,
-                              is_read ? "leave out --reads, or see docs/own-service.md" : "give --reads 100%"));
+                              is_read ? "leave out --reads, or see docs/integrate/service.md" : "give --reads 100%"));
 }
 
 }  // namespace

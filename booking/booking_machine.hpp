@@ -25,7 +25,7 @@ namespace breakwater::booking {
 // client with the most expired holds loses its oldest, which then gives `unknown_booking`.
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
-// The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
+// The rules (docs/integrate/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
 // - Booking ids are cluster-wide. A booking holds at most one suite, the same on each of its voyages.
 // - After `cancel`, or after its hold expired, an id may reserve or hold again.
 // - Only operators may `open`. Only operators and coordinators may send commands that can block other writers.

@@ -13,7 +13,7 @@
 namespace breakwater::booking {
 
 // Part of the booking machine's state, under the same rules of determinism (breakwater/state_machine.hpp). The rules
-// (docs/booking.md explains them):
+// (docs/integrate/booking.md explains them):
 // - A token is valid while its lease runs. The lease ends at `release`, or when agreed time reaches its expiry, even if
 //   nobody else has acquired the job. Any other token gives `stale_token`, including one that was never granted.
 // - `acquire` grants the job's next token. While a lease runs, it gives `lease_held`, even to the lease's own holder

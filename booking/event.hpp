@@ -1,4 +1,4 @@
-// Events: the changes to suites and bookings that the change feed reports. docs/booking-site.md describes them.
+// Events: the changes to suites and bookings that the change feed reports. docs/integrate/feed.md describes them.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The booking service's internal limits (docs/limits.md). The public ones are in breakwater/booking.hpp.
+// The booking service's internal limits (docs/operate/limits.md). The public ones are in breakwater/booking.hpp.
 #pragma once
 
 #include <algorithm>

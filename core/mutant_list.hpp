@@ -2,7 +2,7 @@
 #pragma once
 
 // Each row gives a name, the engine that the bug is in, what shows its harm (lab/scenario/mutants.cpp), and the bug.
-// Users spell the name with '-' for '_'. docs/testing.md explains how to run the mutants.
+// Users spell the name with '-' for '_'. docs/contribute/simulator.md explains how to run the mutants.
 #define BREAKWATER_MUTANT_LIST(X)                                                                        \
   /* phases */                                                                                           \
   X(no_prepare, pbft, attack, "a replica sends its commit as soon as it has the proposal")               \

@@ -55,7 +55,7 @@ std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it
 ClientKey client_key_of(ByteView body);
 inline KeyVersion key_version_of(ByteView body) { return client_key_of(body).version; }
 std::size_t count_commands(ByteView body);
-// Returns the numbers of the earlier requests in this session whose results the client no longer needs (ADR 28).
+// Returns the numbers of the earlier requests in this session whose results the client no longer needs.
 std::vector<RequestNumber> acknowledged_by(const Request& request);
 
 // A request authenticator: a short note with which a client tells a backup, over their authenticated channel, that it

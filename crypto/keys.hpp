@@ -48,7 +48,7 @@ struct SecretKeys {
 // True if the second half of the signature is a reduced scalar (RFC 8032, §5.1.7).
 bool is_canonical(const Signature& signature);
 // True if the key is the canonical encoding of a point that generates the curve's prime-order subgroup. This costs
-// about as much as a verification, so a key is checked when it is read in (docs/protocol.md, "Public keys").
+// about as much as a verification, so a key is checked when it is read in (docs/design/overload.md, "Public keys").
 bool is_valid_key(const PublicKey& key);
 inline bool are_valid(const PublicKeys& keys) {
   return is_valid_key(keys.key) && is_valid_key({keys.transport_key.bytes});

@@ -1,5 +1,5 @@
 // Writes the metrics of the replicas and of the gateway itself, in the text format of Prometheus.
-// docs/operations/monitoring.md lists them.
+// docs/operate/monitoring.md lists them.
 #pragma once
 
 #include "admin/health/diagnosis.hpp"

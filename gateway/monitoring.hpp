@@ -1,4 +1,4 @@
-// The routes /metrics and /readyz. docs/operations/monitoring.md describes them.
+// The routes /metrics and /readyz. docs/operate/monitoring.md describes them.
 #pragma once
 
 #include <atomic>

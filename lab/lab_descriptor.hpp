@@ -53,8 +53,8 @@ struct LabDescriptor {
   std::string_view engine;  // EngineDescriptor::name
   MessageModel messages = {};
 
-  // An engine that has a formal model (docs/spec/README.md) sets both of these. They describe a record or a message as
-  // the fields of a JSON object, or return an empty string if the model has no step for it.
+  // An engine that has a formal model (docs/design/spec/README.md) sets both of these. They describe a record or a
+  // message as the fields of a JSON object, or return an empty string if the model has no step for it.
   std::string (*write_step)(const Record&) = nullptr;
   std::string (*send_step)(const Message&) = nullptr;
 
@@ -100,7 +100,7 @@ struct LabDescriptor {
   // Returns a record of Table::evidence that an audit must not believe. If this is set, `encode_slot` must be too.
   Record (*forge_evidence)(const sim::Cluster&, ReplicaId accused) = nullptr;
 
-  // --- the search for slowness (docs/testing.md)
+  // --- the search for slowness (docs/design/timing.md)
 
   // Returns the worst attack found for each thing that clients may do. Calls `on_trial` after each of about a hundred
   // trials, which take seconds each. The result follows from `replicas`. The caller has called crypto_init().

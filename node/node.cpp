@@ -402,11 +402,11 @@ std::optional<NodeEnd> Node::check_peer_settings() {
   with_other_settings_.insert(others.begin(), others.end());
   const std::string names = listed(others);
   if (is_isolated) {
-    return NodeEnd{
-        NodeEnd::Cause::failure,
-        fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values under 'Settings "
-                    "that stay' in docs/operations.md must be the same everywhere, and so must the programs' engines",
-                    names)};
+    return NodeEnd{NodeEnd::Cause::failure,
+                   fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values in "
+                               "docs/operate/settings.md, 'Settings that stay', "
+                               "must be the same everywhere, and so must the programs' engines",
+                               names)};
   }
   parts_.log.warn("replica {} uses other settings: its cluster.toml differs from this one", names);
   return std::nullopt;

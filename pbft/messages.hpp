@@ -1,4 +1,4 @@
-// The messages of PBFT. A table in docs/protocol.md says who sends each to whom, and what must be on disk before.
+// The messages of PBFT. A table in docs/design/pbft.md says who sends each to whom, and what must be on disk before.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,6 @@
-// The only part that signs. Its methods are the actions of docs/spec/pbft.py, under the same names. Each checks the
-// guards on this replica's own state, and does nothing if one is false. Otherwise it signs, writes its promise to the
-// journal, and sends the message after the sync. Only a proposal leaves earlier.
+// The only part that signs. Its methods are the actions of docs/design/spec/pbft.py, under the same names. Each checks
+// the guards on this replica's own state, and does nothing if one is false. Otherwise it signs, writes its promise to
+// the journal, and sends the message after the sync. Only a proposal leaves earlier.
 #pragma once
 
 #include "crypto/signer.hpp"
@@ -64,7 +64,7 @@ class Voter {
 
  private:
   // Whether the current view is on disk. A proposal is sent before it is durable, so the store must first show that
-  // this replica is the primary (docs/protocol.md, "A proposal leaves before its transaction").
+  // this replica is the primary (docs/design/pbft.md, "A proposal leaves before its transaction").
   //
   //   unrecorded -> recording   at its first proposal in view 0
   //   any        -> recording   when the view changes

@@ -6,7 +6,7 @@
 
 namespace breakwater::raft {
 
-// Deviation: the timer also expires soon after the leader's connections close (docs/adr/0038-fast-failover.md).
+// Deviation: the timer also expires soon after the leader's connections close (docs/design/timing.md, "Failover").
 class ElectionTimer {
  public:
   ElectionTimer(const Config& config, const TickClock& clock) : config_(config), clock_(clock) {}

@@ -1,5 +1,5 @@
 // A follower relays clients' requests to the leader, and answers them from its own state (dissertation 6.2 and 6.4).
-// docs/protocol.md, "Relayed requests", says why that is safe.
+// docs/design/raft.md, "Relayed requests", says why that is safe.
 #pragma once
 
 #include "core/admission/request_queue.hpp"

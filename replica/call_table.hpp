@@ -1,4 +1,8 @@
-// The idempotency table: replicated state with the first outcome of each call that has a key (docs/protocol.md).
+// The idempotency table: replicated state with the first outcome of each call that has a key (docs/design/calls.md).
+//
+// Older protocol versions promise less. Version 6 does not store `deadline_too_far`. It renews a record only if the
+// table has room and the deadline is near, so a repeat with a later deadline can get `deadline_passed` afterwards.
+// Version 5 keeps a record for `idempotency_window`, whatever its deadline, and has no reserve.
 #pragma once
 
 #include "breakwater/state_machine.hpp"
@@ -32,7 +36,7 @@ class CallTable {
   // `result` is the encoded CallResult for later attempts.
   void remember(const Attempt& attempt, const CommandContext& context, ByteView result);
 
-  // For a restore that sets agreed time back, from `from` to the time of the context (docs/protocol.md, "Wrong
+  // For a restore that sets agreed time back, from `from` to the time of the context (docs/design/restore.md, "Wrong
   // clocks"). Drops the records that had expired. Then call keep_refusing() for each attempt in the old group's last
   // slots.
   void set_time_back(AgreedTime from, const CommandContext& context);

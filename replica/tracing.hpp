@@ -29,7 +29,7 @@ struct TracedBatch {
   BatchPtr content = nullptr;  // only in a proposal
 };
 
-// What the events (docs/dashboard.md) say about a message, besides its view and its slots. It is valid while the
+// What the events (docs/integrate/events.md) say about a message, besides its view and its slots. It is valid while the
 // message lives. Each string_view refers to a string literal, and is empty if it does not apply.
 struct MessageTrace {
   static constexpr std::size_t kMaxCarriedSlots = 16;

@@ -1,4 +1,11 @@
 // The past values of the setting idempotency_window. They tell whether the call table may have forgotten a call.
+//
+// Why `deadline_passed` is true. Take an attempt with deadline D that executed, or met its call's record, while
+// `idempotency_window` was W. That record lasts until D + W. The state lists the values of W that the group has had,
+// each with the last deadline that it can have admitted. If D + W has passed for a value that could apply, an unknown
+// key gets `call_too_old`. Otherwise the missing record proves that there was no such attempt. A deadline before the
+// group's first slot counts as the time of that slot. A deadline that the group first sees after it has forgotten the
+// key begins a new call.
 #pragma once
 
 #include <map>

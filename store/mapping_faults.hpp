@@ -1,4 +1,10 @@
-// Handles SIGBUS, with which the kernel reports an I/O error in a file that LMDB or SQLite has mapped (docs/disk.md).
+// Handles SIGBUS, with which the kernel reports an I/O error in a file that LMDB or SQLite has mapped
+// (docs/design/disk.md).
+//
+// A write to a mapped file cannot return an error, so the kernel sends SIGBUS instead. LMDB's lock file is therefore in
+// memory. Gateways and feeds use SQLite, which maps its `-shm` file. They check before each transaction that its pages
+// can be written, and otherwise report a full disk and try again. If space runs out just after the check, that thread
+// waits for it.
 #pragma once
 
 namespace breakwater {

@@ -88,7 +88,7 @@ add_executable(counter ${PROJECT_SOURCE_DIR}/sdk/examples/counter.cpp)
 target_link_libraries(counter PRIVATE breakwater::server)
 add_executable(client_threads sdk/client_threads.cpp)
 target_link_libraries(client_threads PRIVATE breakwater::client)
-add_executable(fixed_leader own_engine/main.cpp)  # docs/own-engine.md
+add_executable(fixed_leader own_engine/main.cpp)  # docs/integrate/engine.md
 target_link_libraries(fixed_leader PRIVATE bw_internal breakwater::server ${allocator})
 foreach(source store/disk/preload/failing_sync store/disk/preload/dying_reader store/disk/preload/other_lmdb
                admin/health/bad_host cli/preload_witness)

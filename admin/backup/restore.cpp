@@ -155,7 +155,7 @@ void expect_old_group_stopped(const MergedExports& merged, const ClusterDir& old
   if (!answers) return;
   throw refused(*answers +
                 ", and two groups would sell the same suites; stop them all first. If you cannot stop one, see "
-                "docs/operations.md, 'Restore after a disaster'");
+                "docs/operate/backup.md, 'Restore after a disaster'");
 }
 
 // Like report_loss(). If that finds no loss, it also asks whether the old group still runs, which takes seconds.

@@ -1,6 +1,6 @@
 // Restores a group after a disaster: its operators create a new group that begins from the exports of survivors
-// (docs/protocol.md, "Restoring a group"). `old` is the cluster directory of the group that is given up. Each step
-// checks everything before it writes, and throws UserError or GroupCommandError.
+// (docs/design/restore.md, "Restoring a group"). `old` is the cluster directory of the group that is given up. Each
+// step checks everything before it writes, and throws UserError or GroupCommandError.
 #pragma once
 
 #include "admin/backup/loss_report.hpp"

@@ -61,7 +61,7 @@ void check_clocks(Examination& exam) {
                     seconds),
         fmt::format("if the clocks are behind, on each host: timedatectl set-ntp true. If they are right, wait {} s, "
                     "or restore the group, which sets agreed time back: stop all replicas, run 'breakwater store "
-                    "export --id N FILE' for each, and then 'breakwater group restore plan' (docs/operations.md, "
+                    "export --id N FILE' for each, and then 'breakwater group restore plan' (docs/operate/trouble.md, "
                     "\"A wrong clock\")",
                     seconds));
   }

@@ -57,7 +57,7 @@ struct GroupStatus {
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // replicas that may be running, but did not answer in time
   std::set<ReplicaId> stalled;                // replicas that have executed nothing for five leader timeouts
-  bool can_decide = false;                    // see docs/operations.md, "When a group is stuck"
+  bool can_decide = false;                    // see docs/operate/trouble.md, "When a group is stuck"
   bool is_steady = false;                     // `can_decide`, and a quorum has answered and is not changing views
   // `silent_peers`: replicas that answered and vote, but that more than f others, or the leader, have not heard for
   // some seconds. `not_receiving`: replicas that say that they do not hear more than f of the voting replicas.

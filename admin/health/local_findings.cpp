@@ -105,7 +105,7 @@ std::vector<Finding> unfit_volumes(const ClusterDir& cluster) {
     if (!defect) continue;
     warnings.push_back({"unfit_volume", id, fmt::format("the store of replica {} is on {}", id.value, *defect),
                         "stop the replica, and move its directory to ext4 or XFS with their default options; see "
-                        "docs/disk.md, Volumes"});
+                        "docs/operate/capacity.md, 'Volumes'"});
   }
   return warnings;
 }

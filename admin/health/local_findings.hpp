@@ -36,8 +36,8 @@ std::filesystem::path unused_name_for_discarded_events(const std::filesystem::pa
 // Returns the findings about the certificates and the discarded events of the gateways and feeds in this directory.
 std::vector<Finding> follower_findings(const std::filesystem::path& cluster_dir);
 
-// Returns one warning for each store of this machine whose volume may lose synced votes (docs/disk.md, "Volumes").
-// A warning changes no verdict: the group works until the power fails.
+// Returns one warning for each store of this machine whose volume may lose synced votes (docs/operate/capacity.md,
+// "Volumes"). A warning changes no verdict: the group works until the power fails.
 std::vector<Finding> unfit_volumes(const ClusterDir& cluster);
 
 }  // namespace breakwater

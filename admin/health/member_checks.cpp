@@ -158,7 +158,7 @@ void check_report(Examination& exam, const Member& member, const StatusReport& r
     exam.find("failing_disk", id,
               fmt::format("{} has repaired its store {} times within {} days", named(id), store.recent_repairs,
                           StoreHealth::kRecentDays),
-              host + "read dmesg, and replace the disk; see docs/operations.md, \"A damaged store\"");
+              host + "read dmesg, and replace the disk; see docs/operate/trouble.md, \"A damaged store\"");
   }
   if (const auto skew = exam.group.skewed_clocks.find(id); skew != exam.group.skewed_clocks.end()) {
     const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();

@@ -35,7 +35,7 @@ std::string way_back_for(const HealthCheck& health_check, const Member& member) 
   if (voting.size() >= cluster.quorums().live_quorum()) return replacement_of(cluster, member);
 
   const std::string restore = fmt::format(
-      "restore the group: stop all replicas, export each store with {}, and follow docs/operations.md, \"Restore "
+      "restore the group: stop all replicas, export each store with {}, and follow docs/operate/backup.md, \"Restore "
       "after a disaster\"",
       command_for(cluster.dir, "store export --id N N.bwc"));
   const auto may_vote = [&](const auto& other) {

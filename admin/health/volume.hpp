@@ -1,4 +1,4 @@
-// Judges whether a volume keeps what a program has synced (docs/disk.md, "Volumes").
+// Judges whether a volume keeps what a program has synced (docs/operate/capacity.md, "Volumes").
 #pragma once
 
 #include <filesystem>

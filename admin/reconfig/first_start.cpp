@@ -20,7 +20,7 @@ namespace breakwater {
 
 namespace {
 
-// What the replica's directory holds. docs/protocol.md, "Restarts and lost stores", summarizes these cases.
+// What the replica's directory holds. admin/reconfig/first_start.hpp summarizes these cases.
 enum class DirectoryState {
   unused,                // no key, and no store or one that was never used
   key_without_store,     // the store is lost, and the key may have voted

@@ -1,4 +1,4 @@
-// Changes a group's configuration: the steps of `group change` (docs/protocol.md, "Configurations").
+// Changes a group's configuration: the steps of `group change` (docs/design/reconfig.md, "Configurations").
 #pragma once
 
 #include "admin/health/group_status.hpp"

@@ -1,5 +1,5 @@
 // Decides which exports count as survivors: those that hold every vote of a present member. This is the premise of the
-// theorem `restore_keeps_decisions` in docs/spec/theorems.py.
+// theorem `restore_keeps_decisions` in docs/design/spec/theorems.py.
 #pragma once
 
 #include "audit/export/longest_history.hpp"

@@ -1,4 +1,5 @@
-// Runs a benchmark: measures each point of a plan, and collects the result. docs/performance.md explains the method.
+// Runs a benchmark: measures each point of a plan, and collects the result. docs/design/measuring.md explains the
+// method.
 #pragma once
 
 #include "bench/live/case_run.hpp"

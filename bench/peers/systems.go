@@ -66,7 +66,7 @@ func postgresql(url string) book {
 	for i := 0; i < maxConnections; i++ { // fills the pool now, because each connection starts a process
 		defer must(database.Conn(context.Background())).Close()
 	}
-	// The pool alone would serve its waiters in random order (findings/go-sql-pool-is-not-fifo.sh).
+	// The pool of database/sql (Go 1.19.8) gives a free connection to an arbitrary waiter, which adds a tail of latencies.
 	inUse := make(chan bool, maxConnections)
 	return func(numbers ...int64) {
 		inUse <- true

@@ -109,7 +109,7 @@ std::string provenance_section(const Json& result) {
                                 : "The clients ran on this machine, against groups that were running.";
   return section("How it was measured",
                  fmt::format("{} The load uses the public client. Latency counts from the time at which a call is due. "
-                             "Breakwater’s docs/performance.md explains the method.",
+                             "Breakwater’s docs/design/measuring.md explains the method.",
                              where),
                  "<dl>" + list + "</dl>");
 }

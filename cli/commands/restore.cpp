@@ -73,7 +73,7 @@ void explain_time(const RestorePlan& plan, const ClusterConfig& next, Lines& tex
     text.add(
         "WARNING: that time is ahead of the clocks and stays, so the new group refuses earlier deadlines: the exports "
         "lack {}, and a repeated call could execute twice if the time went back. Make a new plan with an export that "
-        "has the older slots, or if there is none, with --risk-double-execution (docs/operations.md, \"A wrong "
+        "has the older slots, or if there is none, with --risk-double-execution (docs/operate/trouble.md, \"A wrong "
         "clock\").",
         plan.missing_slots);
     return;

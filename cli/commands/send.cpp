@@ -1,4 +1,5 @@
-// send: sends one command, in a program that replicates its own service instead of bookings (docs/own-service.md).
+// send: sends one command, in a program that replicates its own service instead of bookings
+// (docs/integrate/service.md).
 #include "admin/interrupts.hpp"
 #include "cli/booking_request.hpp"
 #include "cli/commands/commands.hpp"

@@ -351,7 +351,7 @@ void add_bench_options(Subcommand command, BenchOptions& a, const Program& progr
       "list'; primary=STRATEGY or backup=STRATEGY chooses the replica");
   command
       .add_option("--scenario", a.scenario,
-                  "play this scenario under load: a file (docs/scenarios.md), or a name from 'scenario list'")
+                  "play this scenario under load: a file (docs/use/scenarios.md), or a name from 'scenario list'")
       .excludes(fault)
       .is_input("the scenario");
   command.add_repeatable("--set", a.settings, "NAME=VALUE: give the groups this setting of cluster.toml");

@@ -368,10 +368,10 @@ void describe_scenario_command(Subcommand command, const GlobalOptions& options)
        .why_no_dir = "'scenario run' makes a group of its own, and 'bench --scenario FILE' attacks a running one"});
   search.needs({Needs::Clusters::none, true});  // it ends by itself after --timeout, with the best that it has found
 
-  run.add_option("file", a->file, "a scenario file (docs/scenarios.md), or a name from 'scenario list'")
+  run.add_option("file", a->file, "a scenario file (docs/use/scenarios.md), or a name from 'scenario list'")
       .required()
       .is_input("the scenario");
-  shrink.add_option("file", a->file, "a scenario file (docs/scenarios.md)").required();
+  shrink.add_option("file", a->file, "a scenario file (docs/use/scenarios.md)").required();
   for (const Subcommand& each : {run, shrink}) {
     each.add_option("--seed", a->seed, "the simulator's seed, instead of the file's");
     add_mutant_option(each, a->mutant);

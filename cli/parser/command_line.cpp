@@ -78,7 +78,7 @@ const CLI::Option* find_option(const CLI::App* app, const std::string& name) {
   return nullptr;
 }
 
-// Some versions of CLI11 list the parents' options too (findings/cli11-lists-options-of-parents.sh).
+// With fallthrough(), get_options() of CLI11 2.7.2 lists the parents' options too. That of 2.1.2 does not.
 std::vector<const CLI::Option*> own_options(const CLI::App* app) {
   std::vector<const CLI::Option*> options = app->get_options();
   if (const CLI::App* parent = app->get_parent()) {

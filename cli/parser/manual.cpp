@@ -85,7 +85,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
          ".TP\n1\nthe answer is \"no\": a command was refused, or a check found a fault\n"
          ".TP\n2\nthe command, a file or the machine is wrong; one line on stderr says how to fix it\n"
          ".TP\n3\nthe result is incomplete or unconfirmed, for example because no quorum answered in time\n"
-         ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";
+         ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operate/deploy.md\n";
 }
 
 }  // namespace breakwater::cli

@@ -1,4 +1,5 @@
-// The fair, bounded queue of inputs that a replica has received but not yet handled (docs/protocol.md, "Overload").
+// The fair, bounded queue of inputs that a replica has received but not yet handled (docs/design/overload.md,
+// "Overload").
 #pragma once
 
 #include <functional>

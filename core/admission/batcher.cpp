@@ -7,7 +7,7 @@ namespace breakwater {
 
 // Returns each client's share of a batch, or nothing for no limit. A light client sends less than its share, because it
 // waits for its answers. If a flooding client could fill the batches, the light one would wait behind several long
-// slots. A single light client does not limit batches (docs/adr/0020-one-fair-order-and-few-open-slots.md).
+// slots. A single light client does not limit batches (docs/design/requests.md, "Fairness and batching").
 std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) const {
   if (active_.empty()) return std::nullopt;
   const std::uint64_t quantum = (max_batch_requests_ + active_.size() - 1) / active_.size() * kMinRequestWork;

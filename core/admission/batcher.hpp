@@ -13,7 +13,7 @@
 namespace breakwater {
 
 // Every slot costs a round of votes. So a primary lingers: it waits briefly for the next requests of the clients that
-// it has just answered, for at most half of a slot's time (docs/protocol.md, "Lingering"). Each recently
+// it has just answered, for at most half of a slot's time (docs/design/requests.md, "Lingering"). Each recently
 // active client gets an equal share of a batch, the quantum. Times are values of Timing::now_us. One thread.
 class Batcher {
  public:

@@ -13,7 +13,7 @@ namespace breakwater {
 // Start-time fair queueing (Goyal, Vin & Cheng, SIGCOMM '96): the key that was served least goes next. Work is charged
 // after it is done, because the cost of a message is not known in advance. A replica that votes now and then never
 // waits behind one that floods. With deficit round-robin it would wait for a round of turns
-// (docs/adr/0009-least-served-first.md). A key that used more than its share while others waited keeps that debt, even
+// (docs/design/overload.md, "Overload"). A key that used more than its share while others waited keeps that debt, even
 // if it leaves and returns. Debts end when no key waits any more, because they then harm nobody.
 //
 // Costs are in any one unit. Deterministic. One thread. Bounded by the number of keys.

@@ -1,4 +1,4 @@
-// Keeps the requests that a replica relays within what their receiver allows it (docs/protocol.md, "Overload").
+// Keeps the requests that a replica relays within what their receiver allows it (docs/design/overload.md, "Overload").
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// Token buckets that limit how much useless work each peer or client can cause (docs/protocol.md, "Overload").
+// Token buckets that limit how much useless work each peer or client can cause (docs/design/overload.md, "Overload").
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,19 @@
-// Decides which closed connections suggest that a peer's process has ended (docs/adr/0038-fast-failover.md).
+// Decides which closed connections suggest that a peer's process has ended (docs/design/timing.md, "Failover").
+//
+// Rule 2 says that no closure counts without a quorum, and rule 3 that only two closures of a flapping link count.
+//
+// Raft's reads use no lease, so an early vote is safe too. And the views do not keep turning:
+//
+// - Liars alone cannot close a link between correct replicas, and f complaints move nobody. A lying primary can end its
+//   own view, as it can by resigning.
+// - One flapping link gives one complaint, and a backup needs f others. Under Raft, the leader and all who hear it
+//   refuse the pre-vote.
+// - Liars and a flapping link together have f+1 complaints. By rule 3, each direction of the link helps them in two
+//   periods, and then not while it flaps. A link that flaps more slowly helps them twice in 20 s at most, and a default
+//   tenure is as long.
+// - A proxy that restarts in front of the leader looks like a crash, and costs one view change. In front of another
+//   replica, it closes no link to the leader but that replica's. If it carries all links, rule 2 applies. If it
+//   restarts again and again, rule 3 does.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
-// How a replica that is behind gets what it lacks: decided slots, batches or a checkpoint's state (docs/protocol.md,
-// "Catching up"). Pull is the receiver's side, and DonorQuota is the donor's.
+// How a replica that is behind gets what it lacks: decided slots, batches or a checkpoint's state
+// (docs/design/recovery.md, "Catching up"). Pull is the receiver's side, and DonorQuota is the donor's.
 #pragma once
 
 #include <cstddef>

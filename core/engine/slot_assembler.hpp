@@ -1,4 +1,4 @@
-// Lets a learner see that a slot is decided as early as members do (docs/adr/0027-learners-count-commits.md).
+// Lets a learner see that a slot is decided as early as members do (docs/design/calls.md).
 #pragma once
 
 #include <expected>

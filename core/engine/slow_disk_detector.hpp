@@ -1,5 +1,5 @@
 // Tells a replica that its disk is far slower than those of a quorum. `doctor` reports that, and a Raft leader hands
-// over (docs/protocol.md, "A slow leader").
+// over (docs/design/raft.md, "A slow leader").
 #pragma once
 
 #include <cstdint>

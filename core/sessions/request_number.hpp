@@ -1,4 +1,4 @@
-// A request number has two parts: a session of its client, and a position in that session (docs/protocol.md).
+// A request number has two parts: a session of its client, and a position in that session (docs/design/requests.md).
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,27 @@
 // Client sessions: the replicated table that makes each (client, request number) execute exactly once.
+//
+// The table keeps session 0 and at most 64 others for each client. The first request of a further session evicts the
+// least recently used. The table also keeps E, the highest position that executed in any evicted session. Every session
+// has a floor, and no position up to its floor executes:
+//
+// - A session that is not in the table has the floor E.
+// - A session enters the table with that floor. From then on, its floor is at least its highest executed position minus
+//   256.
+//
+// Each number executes at most once. The table records every executed position above a session's floor. A record goes
+// only when the floor passes it, or when its session is evicted, which raises E to at least that position. No floor
+// ever falls: not on entry, because the session keeps its floor, and not on eviction, because its highest position is
+// above its floor. So an executed number is always either recorded or spent. The floors, E and the order of eviction
+// follow from the leaves of the state alone. So the argument holds over restarts, state transfer and reconfiguration,
+// and it does not mention keys. It does not depend on how processes choose their sessions.
+//
+// A correct process loses no request. It begins above the highest position of the client's private sessions, and so
+// above E. Its number is spent early only if 64 other sessions execute requests while it waits, or if another process
+// has drawn the same session.
+//
+// A request may acknowledge earlier numbers of its session. When it executes, the replicas drop those results, so that
+// checkpoints need not write them. The numbers and digests stay, so nothing executes again. The acknowledgement is
+// signed and ordered, so all correct replicas drop the same results, and only their client can cause that.
 #pragma once
 
 #include <deque>

@@ -27,7 +27,7 @@
     that: replica_dir.stat.exists
     fail_msg: >-
       The group exists, but this host has no keys of replica {{ id }}. Check breakwater_id, or see 'Adding a replica'
-      and 'A lost disk' in docs/operations.md.
+      and docs/operate/trouble.md, 'A lost disk'.
     quiet: true
 
 - name: Start the replicas

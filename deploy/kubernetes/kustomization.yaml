@@ -1,4 +1,4 @@
-# A group of replicas, its gateways, and a pod for its operator (docs/containers.md).
+# A group of replicas, its gateways, and a pod for its operator (docs/operate/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: breakwater

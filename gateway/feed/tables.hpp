@@ -1,4 +1,4 @@
-// Voyages, suites and bookings as SQL tables, and what each event does to them. docs/booking-site.md describes them.
+// Voyages, suites and bookings as SQL tables, and what each event does to them. docs/integrate/feed.md describes them.
 #pragma once
 
 #include "gateway/feed/database.hpp"

@@ -20,7 +20,7 @@ function drawChart(id, rows, model) {
     legend: "never",
     interactionModel: {},
     highlightCircleSize: 0,
-    rightGap: 24,
+    rightGap: 24, // xRangePad of dygraphs 2.2.1 narrows the range if the window is resized while the chart is hidden
     axes: {
       x: { axisLabelFormatter: time, drawGrid: false, pixelsPerLabel: 110, axisLabelWidth: 80, axisLabelFontSize: 12 },
       y: { axisLabelFormatter: (value) => SHORT.format(value), axisLabelWidth: 40, axisLabelFontSize: 12 },

@@ -1,5 +1,5 @@
-// The dashboard's entry point (docs/dashboard.md). Events flow from the gateway into the timeline, from there into a
-// model, and from there onto the page.
+// The dashboard's entry point (docs/use/dashboard.md). Events flow from the gateway into the timeline, from there into
+// a model, and from there onto the page.
 import { drawCharts } from "dashboard/charts.js";
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
 import { byId, clock, html, show } from "dashboard/dom.js";

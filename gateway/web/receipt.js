@@ -62,7 +62,7 @@ function blake2b(bytes) {
   return join(...[...state.slice(0, 4)].map((word) => number(word, 8)));
 }
 
-// --- bytes; docs/proofs.md has the layouts
+// --- bytes; docs/integrate/proofs.md has the layouts
 
 const utf8 = (text) => new TextEncoder().encode(text);
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");

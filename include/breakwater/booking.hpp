@@ -1,5 +1,5 @@
-// The commands of the booking service. docs/booking.md gives their rules, and <breakwater/booking_results.hpp> their
-// results. Part of all three libraries.
+// The commands of the booking service. docs/integrate/booking.md gives their rules, and
+// <breakwater/booking_results.hpp> their results. Part of all three libraries.
 //
 // Commands are plain values, and any thread may call the functions. The members kKind and fields() describe a command
 // to our own encoders; like the namespace `detail`, they are not part of the API. Where a command has is_valid(), that
@@ -349,7 +349,7 @@ struct CloseVoyage {
   bool operator==(const CloseVoyage&) const = default;
 };
 
-// --- The control plane decides who may write: see docs/booking.md.
+// --- The control plane decides who may write: see docs/integrate/booking.md.
 
 // Gives a shard to `owner` and raises its epoch by one, if that epoch is `expect_epoch`. Coordinators and operators
 // only. The result is a ShardView.

@@ -22,8 +22,8 @@ using Token = std::uint64_t;
 // The epoch of the cluster, or of one shard. Each begins at 0 and only grows.
 using Epoch = std::uint64_t;
 
-// Why the service refused a command. The numbers never change, because receipts contain them. docs/booking.md gives
-// the order of the checks.
+// Why the service refused a command. The numbers never change, because receipts contain them. docs/integrate/booking.md
+// gives the order of the checks.
 enum class Reason : std::uint8_t {
   none = 0,             // the command was accepted
   not_permitted,        // the client's role forbids it, or the booking belongs to another client

@@ -1,4 +1,4 @@
-// Sends commands to a cluster, and retries by itself. Link breakwater::client. See docs/library.md.
+// Sends commands to a cluster, and retries by itself. Link breakwater::client. See docs/integrate/cpp.md.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// Runs Breakwater's whole command line with a service of your own. Link breakwater::server. See docs/own-service.md.
+// Runs Breakwater's whole command line with a service of your own. Link breakwater::server. See
+// docs/integrate/service.md.
 #pragma once
 
 #include <cstdint>

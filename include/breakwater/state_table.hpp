@@ -46,7 +46,8 @@ class HashIndex {
     }
     return std::nullopt;
   }
-  // Begins to load what find() will need. GCC drops the call of a function that only prefetches, unless it is inlined.
+  // Begins to load what find() will need. At -O2, GCC 12.4 drops the call of a function that only prefetches, unless it
+  // is inlined.
   [[gnu::always_inline]] void prefetch(std::uint64_t hash) const {
     const std::vector<Entry>& entries = shards_[shard_of(hash)].entries;
     if (!entries.empty()) __builtin_prefetch(&entries[tag_of(hash) & (entries.size() - 1)]);

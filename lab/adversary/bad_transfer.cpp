@@ -1,6 +1,6 @@
 // The strategy `bad-transfer`: a replica that orders correctly, but serves a wrong state during state transfer (hazard
-// 17 in docs/testing.md), and wrong slots to learners. A replica with a large state catches up by slots instead, so
-// this one also withholds some of those.
+// 17 in docs/contribute/hazards.md), and wrong slots to learners. A replica with a large state catches up by slots
+// instead, so this one also withholds some of those.
 #include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "lab/adversary/byzantine_engine.hpp"

@@ -1,4 +1,5 @@
-// A replica that orders requests correctly, but sends false replies to clients (hazard 36 in docs/testing.md).
+// A replica that orders requests correctly, but sends false replies to clients (hazard 36 in
+// docs/contribute/hazards.md).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

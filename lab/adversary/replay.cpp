@@ -1,4 +1,5 @@
-// A replica that replays old messages, both its own and those of others (hazards 14 and 30 in docs/testing.md).
+// A replica that replays old messages, both its own and those of others (hazards 14 and 30 in
+// docs/contribute/hazards.md).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

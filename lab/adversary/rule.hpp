@@ -1,4 +1,4 @@
-// A rule of a scenario: which messages it matches, and what happens to them (docs/scenarios.md).
+// A rule of a scenario: which messages it matches, and what happens to them (docs/use/scenario-keys.md).
 #pragma once
 
 #include <limits>

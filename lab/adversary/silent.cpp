@@ -1,4 +1,4 @@
-// The strategy `silent`: a replica that sends nothing to peers or clients (hazard 3 in docs/testing.md).
+// The strategy `silent`: a replica that sends nothing to peers or clients (hazard 3 in docs/contribute/hazards.md).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

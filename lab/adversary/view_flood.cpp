@@ -1,4 +1,4 @@
-// A replica that floods its peers with requests for ever higher views (hazard 12 in docs/testing.md).
+// A replica that floods its peers with requests for ever higher views (hazard 12 in docs/contribute/hazards.md).
 #include <algorithm>
 
 #include "lab/adversary/byzantine_engine.hpp"

@@ -1,4 +1,4 @@
-// What the type of a fault is made of. CONTRIBUTING.md shows how to add one.
+// What the type of a fault is made of. docs/contribute/extending.md shows how to add one.
 //
 // A fault is a struct in lab/fault/kinds/, with its fields and these members:
 //   kKind       its name

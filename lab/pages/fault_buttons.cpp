@@ -32,7 +32,7 @@ const std::set<std::string> kGroupActions = {"clear", "heal", "reset", "book", "
 
 using Words = std::vector<std::string>;
 
-// docs/dashboard.md lists the actions.
+// docs/integrate/events.md lists the actions.
 struct FaultRequest {
   std::string action;
   ReplicaId replica;

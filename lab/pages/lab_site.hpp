@@ -1,4 +1,5 @@
-// The HTTP handler of `breakwater lab`: serves the lab's page, and simulates each scenario that it sends (docs/lab.md).
+// The HTTP handler of `breakwater lab`: serves the lab's page, and simulates each scenario that it sends
+// (docs/use/lab.md).
 #pragma once
 
 #include "gateway/http/server.hpp"

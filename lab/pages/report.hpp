@@ -1,4 +1,4 @@
-// The report of a scenario: one HTML page that needs no other file (docs/dashboard.md).
+// The report of a scenario: one HTML page that needs no other file (docs/use/dashboard.md).
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -8,7 +8,8 @@
 
 namespace breakwater::scenario {
 
-// Returns {"stalled","duration_ms","latency_ms":{"p50","max"},"views":[{"at_ms","view","leader"}]} (docs/scenarios.md).
+// Returns {"stalled","duration_ms","latency_ms":{"p50","max"},"views":[{"at_ms","view","leader"}]}
+// (docs/use/scenarios.md).
 nlohmann::ordered_json times_json(const Verdict& verdict);
 
 // Returns what charts::draw_timeline() needs of any run: "duration_ms", "lies", "rules", "steps", "convictions",

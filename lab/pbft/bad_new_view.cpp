@@ -1,4 +1,5 @@
-// A primary that sends two new-views, or one that does not follow from its view-changes (hazard 13 in docs/testing.md).
+// A primary that sends two new-views, or one that does not follow from its view-changes (hazard 13 in
+// docs/contribute/hazards.md).
 #include <algorithm>
 #include <utility>
 

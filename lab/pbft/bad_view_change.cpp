@@ -1,4 +1,5 @@
-// A replica whose view-changes lie about its prepared slots and its stable checkpoint (hazard 11 in docs/testing.md).
+// A replica whose view-changes lie about its prepared slots and its stable checkpoint (hazard 11 in
+// docs/contribute/hazards.md).
 #include <utility>
 
 #include "crypto/hash/digest.hpp"

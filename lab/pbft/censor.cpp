@@ -1,4 +1,5 @@
-// A primary that never proposes one client's requests, or skips some of every client (hazard 5 in docs/testing.md).
+// A primary that never proposes one client's requests, or skips some of every client (hazard 5 in
+// docs/contribute/hazards.md).
 #include <algorithm>
 
 #include "crypto/batch.hpp"

@@ -1,4 +1,4 @@
-// How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20 in docs/testing.md).
+// How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20 in docs/contribute/hazards.md).
 //
 // A Byzantine primary signs a second batch for a slot: the same requests in reverse, or a single request a microsecond
 // later. Each accomplice also gets that proposal without its batch, because a prepare must carry the primary's

@@ -1,4 +1,5 @@
-// A primary that edits or invents a client's command in a batch, and signs the proposal (hazard 6 in docs/testing.md).
+// A primary that edits or invents a client's command in a batch, and signs the proposal (hazard 6 in
+// docs/contribute/hazards.md).
 #include "lab/adversary/batch_variants.hpp"
 #include "lab/pbft/adversary.hpp"
 

@@ -1,5 +1,5 @@
 // The moves of the strategy `slowest`, a primary that takes as much time as its backups tolerate. The search in
-// slowness_search.cpp tries their combinations (docs/testing.md, "The search for slowness").
+// slowness_search.cpp tries their combinations (docs/design/timing.md, "The search for slowness").
 #pragma once
 
 #include <array>

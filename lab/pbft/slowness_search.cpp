@@ -1,5 +1,5 @@
 // Searches for the moves with which f Byzantine replicas, and lying clients, leave correct clients the least throughput
-// (docs/testing.md, "The search for slowness").
+// (docs/design/timing.md, "The search for slowness").
 #include <map>
 #include <ranges>
 

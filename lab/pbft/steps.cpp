@@ -1,4 +1,4 @@
-// Turns PBFT's records and messages into the steps that are checked against docs/spec/pbft.py.
+// Turns PBFT's records and messages into the steps that are checked against docs/design/spec/pbft.py.
 #include <fmt/ranges.h>
 
 #include "pbft/journal_records.hpp"

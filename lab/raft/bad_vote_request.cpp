@@ -1,4 +1,4 @@
-// A candidate that claims a longer and newer log than it has (hazard 11 in docs/testing.md).
+// A candidate that claims a longer and newer log than it has (hazard 11 in docs/contribute/hazards.md).
 #include <deque>
 
 #include "lab/raft/adversary.hpp"

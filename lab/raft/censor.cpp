@@ -1,4 +1,4 @@
-// A leader that ignores one client and serves all others (hazard 5 in docs/testing.md).
+// A leader that ignores one client and serves all others (hazard 5 in docs/contribute/hazards.md).
 #include "lab/raft/adversary.hpp"
 
 namespace breakwater::adversary {

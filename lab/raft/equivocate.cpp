@@ -1,5 +1,5 @@
 // How a Raft replica equivocates. A leader sends followers different entries for one index and term (hazard 1). A voter
-// grants its vote to every candidate (hazard 10 in docs/testing.md).
+// grants its vote to every candidate (hazard 10 in docs/contribute/hazards.md).
 #include <map>
 
 #include "lab/adversary/batch_variants.hpp"

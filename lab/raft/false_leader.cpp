@@ -1,4 +1,4 @@
-// A replica that leads a term for which nobody elected it (hazard 13 in docs/testing.md).
+// A replica that leads a term for which nobody elected it (hazard 13 in docs/contribute/hazards.md).
 #include <utility>
 
 #include "lab/raft/adversary.hpp"

@@ -1,4 +1,5 @@
-// A leader that edits or invents a client's command in the entries that it sends (hazard 6 in docs/testing.md).
+// A leader that edits or invents a client's command in the entries that it sends (hazard 6 in
+// docs/contribute/hazards.md).
 #include "lab/adversary/batch_variants.hpp"
 #include "lab/raft/adversary.hpp"
 

@@ -1,6 +1,6 @@
-// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4 in docs/testing.md). A
-// scenario's rule cannot do that: the followers would refuse the heartbeats that overtake the entries, and the leader
-// would lose its term.
+// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4 in
+// docs/contribute/hazards.md). A scenario's rule cannot do that: the followers would refuse the heartbeats that
+// overtake the entries, and the leader would lose its term.
 #include <algorithm>
 #include <deque>
 

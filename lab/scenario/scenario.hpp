@@ -1,5 +1,5 @@
-// The content of a scenario file (docs/scenarios.md): a group, its network and load, rules for messages, steps, and
-// the expected outcome. It describes every experiment, also those of `bench` and `contrast`.
+// The content of a scenario file (docs/use/scenario-keys.md): a group, its network and load, rules for messages, steps,
+// and the expected outcome. It describes every experiment, also those of `bench` and `contrast`.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// The attacks and the course's lessons (docs/lab.md) that are part of the program, by the names that users write, and
-// the runs that derive from them. A lesson's file is its solution's scenario, with a table [lesson].
+// The attacks and the course's lessons (docs/use/lab.md) that are part of the program, by the names that users write,
+// and the runs that derive from them. A lesson's file is its solution's scenario, with a table [lesson].
 #pragma once
 
 #include <string>

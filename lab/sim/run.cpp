@@ -103,7 +103,7 @@ void Run::check_recovery() {
   if (!found_ && is_audited) found_ = AuditOracle(world_, may_be_unsafe_, oracles_->decided_twice()).run();
 }
 
-// The bound of docs/protocol.md, "Why no client starves", for a group whose timeouts may have grown to their cap.
+// The bound of docs/design/timing.md, "Why no client starves", for a group whose timeouts may have grown to their cap.
 // Before it begins, a client waits for its first timeout. Raft has no liars, and may need its elections.
 std::uint64_t Run::call_bound_ms() const {
   const ClusterOptions& o = world_.options();

@@ -1,5 +1,24 @@
 // Records a replica's protocol steps in a file, so that they can be checked against its engine's formal model.
-// docs/spec/README.md has the format. For an engine without a model, it records only the start.
+// For an engine without a model, it records only the start.
+//
+// Each kind of line, when it is written, and the actions of the model that it stands for:
+//
+// - `byzantine`: first.
+// - `start`: an engine has read its journal; names the configuration, its base, its members, its log window and the
+//   last slot in the state; `restart`.
+// - `write`: before a transaction; holds its records, with certificates and the sets of a new-view.
+// - `durable`: after the sync; `record_view`, `prepare`, `commit`, `decide`, `checkpoint`, `make_stable`,
+//   `ask_for_view`, `enter_view`, `send_new_view`.
+// - `send`: before a signed message leaves; `propose` for a fresh pre-prepare; any other statement must be durable
+//   already.
+// - `execute`: before a slot is applied; `decide`, with every replica that has committed or is Byzantine.
+// - `install`: before a transferred state replaces the replica's own.
+//
+// Each `execute` must name the slot after the replica's last one. Only two lines may jump: a `start`, to a slot that
+// the replica's store has reached, and an `install`, to one that a correct replica has reached.
+//
+// If a process dies between `write` and `durable`, the store's count of transactions in the next `start` tells whether
+// the write has survived. Each line is JSON, and a digest is shortened to six bytes.
 #pragma once
 
 #include <filesystem>

@@ -1,4 +1,23 @@
 // One TLS connection without its socket: the caller passes bytes in, and sends those that come out. Internal to net/.
+//
+// A transport key signs four kinds of things: a TLS handshake, its own certificate, a key change and a proof of
+// possession. The first begins with 64 spaces and the second with a DER tag, and both are longer than 32 bytes. The
+// other two are digests of 32 bytes under different labels. So no signature of one kind is valid as another.
+//
+// A member takes a new transport key at each reconfiguration. So it sends a key change on each open connection: the new
+// public key, and that key's signature on the connection's TLS exporter (RFC 8446, §7.5) and on the sender's role. The
+// receiver learns from the chain which key it must expect. It closes a connection that has not proved that key within a
+// second, and one that carries more than 64 key changes. This is safe because:
+//
+// - The exporter is a secret of this connection's two ends, and each side computes it itself. So a key change is
+//   useless on another connection. A thief of the old key who sits in the middle has two connections, with two
+//   exporters, and cannot pass one on.
+// - The signature names the role, so a side's own key change cannot be sent back to it.
+// - TLS keeps the order. A member sends the key change after its last frame of the old configuration, and before its
+//   first of the new one. No key belongs to two configurations. So no frame counts in a configuration that it was not
+//   sent in.
+// - The receiver checks the signature only for a key that it expects, and a key can be proved only once in a row. So a
+//   liar cannot make it check signatures.
 #pragma once
 
 #include <openssl/types.h>
@@ -33,14 +52,14 @@ class TlsIdentity {
 // Appends a frame to `frames`, in the layout that Channel::write() takes. The frame must not be empty.
 void append_frame(Bytes& frames, ByteView frame, std::uint32_t settings_checksum = 0);
 
-// TLS 1.3 with a certificate on both sides (docs/adr/0010-tls-outside-libzmq.md). Inside it, the server first says
+// TLS 1.3 with a certificate on both sides (docs/design/overload.md, "TLS"). Inside it, the server first says
 // "welcome\n", because TLS does not tell a client that its key was accepted. After that both sides send, little-endian:
 //
 //   a frame        size u32 | settings checksum u32 | the frame | padding up to a multiple of 8
 //   a key change   0 u32    | 0 u32     | the new key, 32 | its signature, 64
 //
 // The settings checksum covers the settings that the group must share, and is 0 unless a member sends the frame. Other
-// input breaks the channel for good. Key changes: docs/adr/0012-connections-outlive-a-reconfiguration.md. One thread.
+// input breaks the channel for good. One thread.
 class Channel {
  public:
   enum class Role : std::uint8_t { client, server };

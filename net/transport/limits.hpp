@@ -1,4 +1,5 @@
-// Limits on the connections, handshakes and buffer memory of a process. docs/protocol.md, "Connections", explains them.
+// Limits on the connections, handshakes and buffer memory of a process. docs/design/overload.md, "Connections",
+// explains them.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Judges open connections by their answers (docs/protocol.md, "Connections"). TCP cannot do that: behind a proxy, the
-// proxy's kernel acknowledges every byte, whether or not the peer ever gets it.
+// Judges open connections by their answers (docs/design/overload.md, "Connections"). TCP cannot do that: behind a
+// proxy, the proxy's kernel acknowledges every byte, whether or not the peer ever gets it.
 #pragma once
 
 #include <chrono>

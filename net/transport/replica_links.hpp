@@ -1,5 +1,19 @@
-// A client's links to the replicas, with a budget for what each replica sends (docs/protocol.md, "Overload") and the
-// rule that replaces a silent link ("Connections"). Whoever has a ClientTransport reads it through this class.
+// A client's links to the replicas, with a budget for what each replica sends (docs/design/overload.md, "Overload") and
+// the rule that replaces a silent link ("Connections"). Whoever has a ClientTransport reads it through this class.
+//
+// The rules of the budget:
+// - A frame costs the work that it caused: its bytes, and the signatures and keys that were checked for it. A bucket
+//   holds 200 ms of work, and regains 20 ms a second.
+// - A frame is free if it completes a request or extends the chain of configurations. When a request ends, every
+//   replica gets back the price of two replies. So a correct replica's replies cost it nothing, even if they are large,
+//   late or repeated once.
+// - A primary cannot make correct replicas send useless replies by proposing old requests again. A replica answers a
+//   request when it first executes, and otherwise once for each time that the client asks.
+// - While a bucket is empty, the client drops that replica's frames unread. If the flood continues, the client ends the
+//   connection for 10 s.
+// - Cheap checks come before costly ones. A reconfiguration's votes are counted first, and then verified up to the
+//   first false one. Only then are its keys checked. A reply's proof is checked once, when it arrives, so that no
+//   replica pays for another's.
 #pragma once
 
 #include <utility>

@@ -100,6 +100,8 @@ StreamSocket::StreamSocket(zmq::context_t& context, const TransportLimits& limit
   socket_.set(zmq::sockopt::affinity, options.io_thread);
   socket_.set(zmq::sockopt::linger, limits.linger_ms);
   socket_.set(zmq::sockopt::sndhwm, std::max(limits.high_water_mark, kMinHighWaterMark));
+  // libzmq 4.3.5 drops the report of a disconnect if the queue is exactly at this mark, so our own limits must bound
+  // the state that we keep for connections.
   socket_.set(zmq::sockopt::rcvhwm, options.pieces_ahead);
   socket_.set(zmq::sockopt::sndbuf, options.kernel_buffer);
   socket_.set(zmq::sockopt::rcvbuf, options.kernel_buffer);
@@ -210,7 +212,7 @@ TcpConnection StreamSocket::connection_of_last_piece() {
 }
 
 // ZeroMQ checks its capacity at the route, so it then accepts the bytes too. Do nothing between the two parts: if the
-// peer closes then, the bytes are never released (findings/libzmq-stream-loses-message-of-closed-peer.sh).
+// peer closes then, libzmq 4.3.5 reports success, and never releases the bytes.
 bool StreamSocket::send(Route route, zmq::message_t& bytes) {
   wake();
   std::array<std::uint8_t, kRouteBytes> name{};

@@ -5,7 +5,7 @@
 // the protocols resend. Queues and frame sizes are bounded. Remote input never throws or asserts.
 //
 // Source: the authenticated point-to-point channels of PBFT (OSDI '99, §2), over TCP and TLS 1.3 (RFC 8446) with pinned
-// keys. See docs/adr/0010-tls-outside-libzmq.md and docs/adr/0012-connections-outlive-a-reconfiguration.md. Call
+// keys. See docs/design/overload.md. Call
 // crypto_init() before you open a transport.
 #pragma once
 

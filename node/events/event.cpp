@@ -23,7 +23,8 @@ struct Type {
   std::map<std::string, Value> fields;  // each with an empty value of its kind
 };
 
-// The event types and their fields. docs/dashboard.md explains them, and a test compares its table with this one.
+// The event types and their fields. docs/integrate/events.md explains them, and a test compares its table with this
+// one.
 const std::map<std::string, Type, std::less<>>& types() {
   using enum Source;
   static const Value number = std::uint64_t{0}, text = std::string(), numbers = Numbers(), texts = Texts();

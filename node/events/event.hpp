@@ -1,5 +1,5 @@
 // One trace event, and its line of JSON. node/events/ records what replicas do, in one format for live groups and the
-// simulator (docs/dashboard.md). Nothing in the protocol depends on it.
+// simulator (docs/integrate/events.md). Nothing in the protocol depends on it.
 #pragma once
 
 #include <expected>

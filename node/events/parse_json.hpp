@@ -1,4 +1,4 @@
-// Parses JSON from any source, within the limits of docs/limits.md, "Files".
+// Parses JSON from any source, within the limits of docs/operate/limits.md, "Files".
 #pragma once
 
 #include <exception>

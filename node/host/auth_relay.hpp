@@ -1,5 +1,17 @@
 // Relays request authenticators (MACs that spare a backup the signature check) from a client through the primary to
-// each backup (docs/protocol.md, "A crowd").
+// each backup (docs/design/requests.md, "A crowd").
+//
+// What a liar can do, and its result:
+//
+// - the primary: drops, changes or swaps authenticators; the backup counts a false MAC as `bad_mac`, and checks the
+//   signature.
+// - the primary: repeats an old authenticator; it vouches only for a request that the client did send, and that
+//   executes at most once.
+// - the primary: floods a backup with authenticators; each costs it tokens, like any useless input.
+// - a client: sends MACs that only some backups accept (the "big MAC" attack of Clement et al., NSDI '09); the others
+//   check the signature, which a correct primary has checked too. No view changes.
+// - a client: sends authenticators without requests; the primary keeps a bounded number, and passes on only those of
+//   the requests that it proposes.
 #pragma once
 
 #include <map>

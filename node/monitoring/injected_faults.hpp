@@ -10,8 +10,8 @@ namespace breakwater {
 // Whether a strategy sends false messages. One that only withholds or delays them acts like a crash or a bad link.
 bool is_lying_strategy(std::string_view strategy);
 
-// A replica counts as Byzantine until it has new keys (docs/protocol.md, "When the lying ends"). So these files in its
-// data directory hold the last configuration in which it was told to lie, or ran a mutant (a deliberate bug).
+// A replica counts as Byzantine until it has new keys (docs/design/pbft.md, "When the lying ends"). So these files in
+// its data directory hold the last configuration in which it was told to lie, or ran a mutant (a deliberate bug).
 inline constexpr std::string_view kByzantineMark = "byzantine", kMutantMark = "mutant";
 // Whether the file `mark` holds this configuration number. False if the file cannot be read.
 bool marks_configuration(const std::filesystem::path& mark, std::uint32_t configuration);

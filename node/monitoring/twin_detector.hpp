@@ -1,5 +1,19 @@
 // Detects twins: two processes that use one member's key at once, as after a directory was copied. Only monitoring uses
-// it. Nothing here is signed, so it convicts nobody. See docs/protocol.md, "Two processes with one key".
+// it. Nothing here is signed, so it convicts nobody. See docs/design/recovery.md, "Two processes with one key".
+//
+// Each process draws a random identity when it starts, and names it in its pings, their answers and its status reports.
+// A replica reports a peer as twinned if two of that peer's processes both ran two seconds after both had first been
+// heard, and still did a few seconds ago. A verdict believes f+1 such reports. A replica that hears the claim from f+1
+// peers repeats it about itself, so that `health` sees it on that host.
+//
+// - Liars cannot mark a correct member. A ping counts only against the key of its connection, and one of f+1 peers is
+//   correct.
+// - A restart does not count. Frames of the old process may arrive long after the new one has begun. So a replica dates
+//   each ping by the sender's steady clock, which it relates to its own by the fastest ping of that process. By those
+//   dates, the old process ended before the new one was heard. The dates are two seconds too late only if every ping of
+//   the old process took that long, or if a ping was held up for minutes, because the estimate allows for clocks whose
+//   rates differ by 1 %. Wall clocks play no part.
+// - It is no conviction. Nothing is signed or stored, and the claim ends a few seconds after one of the processes.
 #pragma once
 
 #include <chrono>

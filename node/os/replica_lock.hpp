@@ -1,4 +1,4 @@
-// A replica counts as running exactly while a process holds this lock on its directory (ADR 24).
+// A replica counts as running exactly while a process holds this lock on its directory (docs/design/decisions.md).
 #pragma once
 
 #include <sys/types.h>

@@ -1,4 +1,21 @@
-// Verifies the signatures of requests on other cores (docs/adr/0040-requests-are-verified-on-a-thread-pool.md).
+// Verifies the signatures of requests on other cores.
+//
+// A PBFT primary with more than one core verifies its clients' requests on Boost.Asio's thread pool. An idle event loop
+// waits for the oldest task, which has at most 16 signatures, and verifies a lone request itself. The simulator has no
+// pool.
+//
+// - A worker gets copies of a key, a statement and a signature. It shares no roster, cache or engine with the event
+//   loop.
+// - A valid result only enters the cache of valid signatures, and only if the roster still has that key for the signer.
+//   The loop then admits and authenticates the request as if it had just arrived. So only an authenticator makes a
+//   `Verified<T>`, and the keys and the configuration of that moment apply.
+// - Requests leave the pool in the order in which they entered. A copy of a request in the pool is refused as
+//   `already_pending`.
+// - A client pays for the verification before it begins, in the fair order and from its token bucket.
+// - The pool takes no request while it holds 64 for each thread, or 4 MiB. The others wait in the admission queue.
+//
+// Messages of peers stay on the event loop. Several peers may send the same message, and if it waited for a worker,
+// correct peers would pay for its copies.
 #pragma once
 
 #include <deque>

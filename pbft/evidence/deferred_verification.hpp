@@ -1,5 +1,5 @@
 // Deferred verification: a backup postpones the signature check of a request if the client has sent it a request
-// authenticator, a digest of that request over the client's own authenticated channel (docs/protocol.md).
+// authenticator, a digest of that request over the client's own authenticated channel (docs/design/requests.md).
 #pragma once
 
 #include <deque>

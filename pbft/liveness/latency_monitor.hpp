@@ -1,5 +1,5 @@
 // Judges the primary's speed: a backup compares how long requests wait with how long they usually do
-// (docs/protocol.md, "A slow primary"; the argument is in docs/adr/0019-primaries-rotate-and-are-timed.md).
+// (docs/design/timing.md, "A slow primary").
 #pragma once
 
 #include <deque>

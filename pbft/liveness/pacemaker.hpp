@@ -1,6 +1,6 @@
-// Decides when a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99,
-// sections 4.4 and 4.5.2: a backup leaves only if f others complain too; it also complains of a primary that is slower
-// than usual; and a primary leads only for a limited time, its tenure, as in SmartBFT (Barger et al., 2021).
+// Decides when a view ends, and who leads next (docs/design/timing.md, "Judging the primary"). Deviations from OSDI
+// '99, sections 4.4 and 4.5.2: a backup leaves only if f others complain too; it also complains of a primary that is
+// slower than usual; and a primary leads only for a limited time, its tenure, as in SmartBFT (Barger et al., 2021).
 #pragma once
 
 #include "pbft/liveness/complaint_budget.hpp"

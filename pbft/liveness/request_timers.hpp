@@ -12,7 +12,7 @@ namespace breakwater::pbft {
 // The timer of OSDI '99, section 4.4, kept for each client. It runs while the client has an undecided request, and
 // restarts when any request of that client executes for the first time. The timeout doubles with each view that fails.
 // It halves when no timer has reached a quarter of it for one whole timeout. So it never shrinks while a client starves
-// (docs/protocol.md, "Why no client starves").
+// (docs/design/timing.md, "Why no client starves").
 //
 // Time is in ticks, and passes only in tick(). One thread. Bounded by the number of waiting clients.
 class RequestTimers {

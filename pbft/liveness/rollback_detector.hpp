@@ -1,5 +1,5 @@
 // Detects a store that was restored from an old copy, and so lacks statements that the replica has signed. Peers send
-// those statements back as proof. This is best effort: docs/threat-model.md lists the cases that it misses.
+// those statements back as proof. This is best effort: docs/design/threats.md lists the cases that it misses.
 #pragma once
 
 #include "pbft/checkpoints.hpp"

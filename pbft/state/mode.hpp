@@ -8,7 +8,7 @@
 
 namespace breakwater::pbft {
 
-// The transitions (docs/protocol.md, "The states of a replica"):
+// The transitions (docs/design/pbft.md, "The states of a replica"):
 //
 //   from                    to              when
 //   (start)                 rollback_check  always; the check ends at once if the keys cannot have voted

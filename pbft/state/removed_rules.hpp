@@ -1,5 +1,5 @@
-// Switches for the lab's mutants that remove a rule of PBFT (docs/scenarios.md, "Remove a rule"). The code that makes a
-// certificate and the code that checks it must ask the same function. Without a mutant, each returns true.
+// Switches for the lab's mutants that remove a rule of PBFT (docs/use/scenarios.md, "Remove a rule"). The code that
+// makes a certificate and the code that checks it must ask the same function. Without a mutant, each returns true.
 #pragma once
 
 namespace breakwater::pbft {

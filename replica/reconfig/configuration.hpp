@@ -1,5 +1,5 @@
 // A configuration: a group's members, their keys, its engine, protocol version and settings. It never changes; a group
-// moves to a new one instead (docs/protocol.md, "Configurations").
+// moves to a new one instead (docs/design/reconfig.md, "Configurations").
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace breakwater {
 inline constexpr std::size_t kMaxHostBytes = 255;
 inline constexpr std::uint32_t kMaxReplicas = Quorums::kIdLimit;
 
-// What a configuration says about a member's past (docs/protocol.md, "A conviction belongs to the member").
+// What a configuration says about a member's past (docs/design/pbft.md, "A conviction belongs to the member").
 enum class Standing : std::uint8_t {
   ordinary,
   convicted,  // in an earlier configuration

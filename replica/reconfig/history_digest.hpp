@@ -1,4 +1,4 @@
-// Lets a learner and a member tell whether they have the same history (docs/protocol.md, "A reader's history").
+// Lets a learner and a member tell whether they have the same history (docs/design/reconfig.md, "A reader's history").
 #pragma once
 
 #include <map>

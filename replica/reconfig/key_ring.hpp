@@ -1,4 +1,4 @@
-// A replica's secret keys. Each configuration has its own (docs/protocol.md, "Configurations").
+// A replica's secret keys. Each configuration has its own (docs/design/reconfig.md, "Configurations").
 #pragma once
 
 #include <expected>

@@ -1,5 +1,10 @@
-// The second step of a repair: fetches what a rebuilt store lacks (docs/disk.md, "Repair"). It takes the place of the
-// replica's engine, so that nothing is signed, executed or answered meanwhile. It asks as a learner does.
+// The second step of a repair: fetches what a rebuilt store lacks (docs/design/disk.md, "Repair"). It takes the place
+// of the replica's engine, so that nothing is signed, executed or answered meanwhile. It asks as a learner does.
+//
+// For lost leaves, a replica first tries what each peer has in the gaps, even a damaged peer at another checkpoint. If
+// that does not give its root, it fetches what differs from a peer's whole state. That is its own checkpoint, an
+// earlier one from which it replays its archive, or a later one. If no peer has any, it replays its archive from the
+// first slot, if that is still there and the group has never changed.
 #pragma once
 
 #include <deque>

@@ -1,4 +1,5 @@
-// Sends request authenticators: notes that tell a backup that the client sent a request (docs/protocol.md, "A crowd").
+// Sends request authenticators: notes that tell a backup that the client sent a request (docs/design/requests.md, "A
+// crowd").
 #pragma once
 
 #include <chrono>

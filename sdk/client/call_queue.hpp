@@ -1,4 +1,4 @@
-// CallQueue: what the library's Client does with its calls, as a state machine (docs/protocol.md, "Overload").
+// CallQueue: what the library's Client does with its calls, as a state machine (docs/design/overload.md, "Overload").
 #pragma once
 
 #include <deque>

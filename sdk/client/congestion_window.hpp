@@ -1,4 +1,4 @@
-// Congestion control: limits how many commands a client has in flight (docs/protocol.md, "Overload").
+// Congestion control: limits how many commands a client has in flight (docs/design/overload.md, "Overload").
 #pragma once
 
 #include <algorithm>

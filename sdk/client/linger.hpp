@@ -1,4 +1,5 @@
-// Decides how long a client waits for more calls before it sends them as one request (docs/protocol.md, "Lingering").
+// Decides how long a client waits for more calls before it sends them as one request (docs/design/requests.md,
+// "Lingering").
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,7 @@
-// Load shedding: decides when an overloaded client refuses new calls (docs/protocol.md, "Overload").
+// Load shedding: decides when an overloaded client refuses new calls (docs/design/overload.md, "Overload").
+//
+// It estimates the wait, because CoDel would refuse a call only after it has waited, and would take a failover for an
+// overload.
 #pragma once
 
 #include <algorithm>

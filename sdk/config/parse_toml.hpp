@@ -1,4 +1,5 @@
-// Parses TOML from any source, within the limits of docs/limits.md, "Files". Nothing else may call toml::parse().
+// Parses TOML from any source, within the limits of docs/operate/limits.md, "Files". Nothing else may call
+// toml::parse().
 #pragma once
 
 #include <toml++/toml.h>

@@ -1,4 +1,4 @@
-# Builds against the installed package, as your own project would. See docs/library.md.
+# Builds against the installed package, as your own project would. See docs/integrate/cpp.md.
 cmake_minimum_required(VERSION 4.4)
 project(breakwater_examples LANGUAGES CXX)
 

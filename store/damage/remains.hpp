@@ -1,4 +1,4 @@
-// What remains of a damaged store: its intact records, and the holes between them (docs/disk.md, "Repair").
+// What remains of a damaged store: its intact records, and the holes between them (docs/design/disk.md, "Repair").
 #pragma once
 
 #include "store/disk.hpp"

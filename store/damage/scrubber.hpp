@@ -1,4 +1,9 @@
-// Scrubbing: reads the store of a running replica from the disk itself, and checks it (docs/disk.md, "Scrubbing").
+// Scrubbing: reads the store of a running replica from the disk itself, and checks it (docs/design/disk.md,
+// "Scrubbing").
+//
+// A pass believes only damage that it sees four times, in pages that no write can have reused. An intact record that is
+// missing or outdated, as after a lost write, shows at a start, or in a table that does not change during the pass,
+// unless that is the journal. LMDB's free list is checked only at a start.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Reads a file that a user names, within a limit. docs/limits.md, "Files", lists the limits.
+// Reads a file that a user names, within a limit. docs/operate/limits.md, "Files", lists the limits.
 #pragma once
 
 #include <expected>

@@ -1,4 +1,4 @@
-// Makes the store that comes with a replica's first key (docs/protocol.md, "Restarts and lost stores").
+// Makes the store that comes with a replica's first key (docs/design/recovery.md, "Restarts and lost stores").
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,17 @@
-// How a reader in another process keeps the writer from reusing its pages (docs/disk.md, "Readers"). Both sides lock
-// single bytes of data.mdb. Such a lock needs no disk space, ends with its process, and nobody waits for it.
+// How a reader in another process keeps the writer from reusing its pages (docs/design/disk.md, "Readers"). Both sides
+// lock single bytes of data.mdb. Such a lock needs no disk space, ends with its process, and nobody waits for it.
+//
+// LMDB's shared `lock.mdb` would raise SIGBUS on a full volume, and let a suspended process stop all others. So the
+// replica keeps that file in its own memory, for which it briefly needs a directory in `/dev/shm`, `/tmp` or the store.
+// It learns of readers through locks on single bytes of `data.mdb`:
+//
+// 1. A reader locks the byte for the last transaction, t, and begins to read. If t is no longer the last by then, it
+//    starts again.
+// 2. The replica holds a read transaction on t while it commits t+1. Afterwards it looks for that lock, and cannot miss
+//    it. It keeps the read transaction until the lock is gone, so LMDB reuses no page of t. It confirms that with a
+//    lock of its own.
+// 3. The reader uses what it has read only if it then finds a confirmation for t or earlier, or if t+2 is not yet
+//    committed. LMDB reuses no page of t before t+3. Otherwise the replica has restarted, and the reader tries again.
 #pragma once
 
 #include <map>

@@ -157,8 +157,9 @@ std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::
   return GuardVerdict{{}, true};
 }
 
-const std::string kMayNotVote = fmt::format(
-    ". {}: 'breakwater doctor' says how to bring it back, as does docs/operations.md, A lost disk", kLostPromise);
+const std::string kMayNotVote =
+    fmt::format(". {}: 'breakwater doctor' says how to bring it back, as does docs/operate/trouble.md, 'A lost disk'",
+                kLostPromise);
 
 std::string damage_report(const std::filesystem::path& directory, const FileCheck& check) {
   const std::vector<std::string> problems = check.problems();

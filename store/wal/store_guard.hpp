@@ -1,4 +1,21 @@
 // Opens a replica's store safely: a child process first checks its files, so that damage cannot crash the replica.
+//
+// A replica exits after a failed sync. In the log, only the last record can be in doubt, so every start writes that
+// record again and syncs it. After a failure in LMDB, the replica creates the marker file `store.doubtful`. At the next
+// start, it takes three steps before it votes in open_trusted():
+//
+// 1. It copies `data.mdb`, bypassing the page cache, and renames the synced copy over the old file.
+// 2. A separate process checks the copy like any other store.
+// 3. The replica opens the copy, writes an empty transaction, and removes the marker.
+//
+// After a crash during these steps, the marker remains and the steps begin again.
+//
+// This is safe because LMDB syncs a transaction's pages before it writes the meta page that commits them. The disk
+// therefore holds either the last synced transaction or the whole failed one, and the replica has sent nothing that
+// depends on the failed one.
+//
+// A replica may be killed before it learns that a write failed. Linux reports such an error to the next caller, so
+// every start syncs the file first, and copies the store if that fails.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,6 @@
-// The write-ahead log: the transactions since the last flush to LMDB, in a file and in a memtable (docs/disk.md). Each
-// flush begins a generation of the log, and writes a manifest to LMDB: a record that says where a replay must start.
+// The write-ahead log: the transactions since the last flush to LMDB, in a file and in a memtable
+// (docs/design/disk.md). Each flush begins a generation of the log, and writes a manifest to LMDB: a record that says
+// where a replay must start.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// The disk of a replica: votes go to a write-ahead log, and checkpoints to LMDB (docs/disk.md).
+// The disk of a replica: votes go to a write-ahead log, and checkpoints to LMDB (docs/design/disk.md).
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,24 @@
-// The file of the write-ahead log: one record for each transaction, in checksummed sectors. docs/disk.md explains why
-// damage is never mistaken for a write that a crash has torn.
+// The file of the write-ahead log: one record for each transaction, in checksummed sectors. Damage is never mistaken
+// for a write that a crash has torn.
+//
+// A starting replica must drop a record that a power loss has torn. It must never drop a synced record, because that
+// would forget a vote. One checksum for each record cannot tell the two apart, so each sector of 512 bytes has its own.
+// We assume, as LMDB does, that a disk writes a sector wholly or not at all.
+//
+// 1. A sector is intact if its checksum matches. The checksum covers the log's key, the sector's place, its generation,
+//    the place and length of its record, and its data. A new log is filled with intact sectors and synced before a
+//    manifest names it.
+// 2. So after a power loss, each sector is still intact, with its old content or its new one. Zeros and garbage are
+//    always damage.
+// 3. A record takes whole blocks of 4 KiB, and a generation puts only one record into a block. A restart never
+//    continues a generation.
+// 4. So every sector of a synced record has the current generation. An intact sector of an older generation proves that
+//    the record at its place was never synced, and that nothing was sent that depends on it.
+// 5. The replica ends the log only on that proof, or at the end of the half. Damage cannot forge the proof, except by
+//    guessing 64 bits. If a record has a damaged sector and no such proof, the replica refuses to start.
+// 6. A record is written only after the one before it is synced. So a later record after the end, or a later generation
+//    anywhere, shows that the disk has lost a synced write. The replica refuses to start then, too. A log's generations
+//    count on from the store's transactions, so this also holds if LMDB has lost the manifest.
 #pragma once
 
 #include <filesystem>

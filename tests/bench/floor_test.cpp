@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
   BOOST_CHECK_CLOSE_FRACTION(counted.verifies, 16 + 8.0 / 128, 1e-9);
 }
 
-// Three examples of the counts in docs/performance.md, "How the floor is computed".
+// Three examples of the counts in bench/floor.hpp's first comment.
 BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
   const UnitCosts unit{16.4, 47.6, 0};
   const auto cpu = [&](double requests_per_slot, std::uint32_t bundle) {

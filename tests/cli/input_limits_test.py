@@ -1,4 +1,5 @@
-"""Each file has the limits of docs/limits.md. Beyond one, the refusal takes little memory and processor time."""
+"""Each file has the limits of docs/operate/limits.md. Beyond one, the refusal takes little memory and processor
+time."""
 
 import json
 import os

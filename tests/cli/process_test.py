@@ -15,8 +15,8 @@ import unittest
 from cli.process_case import ProcessTest
 from rig import TIMEOUT_S, get, needs, wait_until
 
-# The address sanitizer cannot start under a limit on memory. For open files, see
-# findings/ubsan-vptr-check-needs-descriptors.sh.
+# The address sanitizer cannot start under a limit on memory. Without a free descriptor, libubsan of GCC 12.4 reports a
+# sound virtual call as "invalid vptr".
 lowers_limits = unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "the sanitizers do not work under low limits")
 
 

@@ -1,4 +1,4 @@
-// The three rules of docs/adr/0038-fast-failover.md.
+// The three rules for closed links in docs/design/timing.md, "Failover".
 #include "core/engine/link_monitor.hpp"
 
 #include <boost/test/unit_test.hpp>

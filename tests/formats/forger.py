@@ -1,4 +1,4 @@
-"""Makes proofs with the replicas' own keys, so that each forgery breaks only one rule of docs/proofs.md."""
+"""Makes proofs with the replicas' own keys, so that each forgery breaks only one rule of docs/integrate/proofs.md."""
 
 import ctypes
 import struct

@@ -1,4 +1,5 @@
-"""The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on evidence of
+"""The program and a verifier that follows docs/integrate/proofs.md give the same verdicts, on saved proofs and on
+evidence of
 every kind. verifiers_test.py has more receipts.
 """
 
@@ -143,6 +144,9 @@ class Proofs(ClusterTest):
                 if verdicts := self.check("evidence", data, convicts):
                     self.assertEqual((verdicts[0], verdicts[1]["accused"]), (LIAR, LIAR))
                     names[verdicts[1]["kind"]] = str(kind)
-        page, source = (ROOT / "docs/proofs.md").read_text(), (ROOT / "pbft/evidence/evidence.hpp").read_text()
+        page, source = (
+            (ROOT / "docs/integrate/proofs.md").read_text(),
+            (ROOT / "pbft/evidence/evidence.hpp").read_text(),
+        )
         self.assertEqual(names, {name: kind for kind, name in re.findall(r"(?m)^\| (\d+) \| `(\w+)`", page)})
         self.assertEqual(names, dict(re.findall(r"(?m)^  (\w+) = (\d+),", source)))

@@ -1,4 +1,4 @@
-"""Checks receipts and evidence as docs/proofs.md specifies, without any code of Breakwater.
+"""Checks receipts and evidence as docs/integrate/proofs.md specifies, without any code of Breakwater.
 
 Only Ed25519 comes from libsodium.
 """

@@ -95,7 +95,9 @@ class SavedProofs(ClusterTest):
         names = re.findall(
             r"(?m)^    \w+[(<]([\w:]+)", source("replica/reconfig/settings.cpp", r"kSettings\[\](.*?)};")
         )
-        self.assertEqual(8 * len(names), 160, "a new setting changes docs/proofs.md and all verifiers; " + ADVICE)
+        self.assertEqual(
+            8 * len(names), 160, "a new setting changes docs/integrate/proofs.md and all verifiers; " + ADVICE
+        )
         versions, settings, members = set(), [], []
         for file in map(Reader, [self.first, *(link[72:] for link in self.links)]):
             _, _, version, values, _ = file.number(), file.blob(), file.number(), file.raw(160), file.number()

@@ -10,7 +10,7 @@ import sys
 
 from rig import ROOT, tool, wait_until, why_missing
 
-MONITORING = ROOT / "docs/operations"
+MONITORING = ROOT / "docs/operate"
 
 
 def write_rules(folder):

@@ -1,5 +1,5 @@
 # For `promtool test rules`: exactly these alerts fire after twenty minutes. Each series has one value a minute.
-rule_files: [../../docs/operations/alerts.yml]
+rule_files: [../../docs/operate/alerts.yml]
 tests:
   - name: a gateway that is not ready
     interval: 1m

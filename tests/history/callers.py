@@ -1,4 +1,4 @@
-"""Callers that retry as docs/booking-site.md advises, behind a proxy that delays attempts and loses answers."""
+"""Callers that retry as docs/integrate/http.md advises, behind a proxy that delays attempts and loses answers."""
 
 import collections
 import concurrent.futures

@@ -1,4 +1,4 @@
-"""A sequential model of the booking API, written from docs/booking.md and docs/booking-site.md.
+"""A sequential model of the booking API, written from docs/integrate/booking.md and docs/integrate/http.md.
 
 It shares no code with the product. Callers do not see the agreed time, so the model keeps bounds for it, and a call
 can have several outcomes: one for each set of holds that may have expired before it.

@@ -1,4 +1,4 @@
-// What a lying primary and a lying client can do with relayed authenticators (docs/protocol.md, "A crowd").
+// What a lying primary and a lying client can do with relayed authenticators (docs/design/requests.md, "A crowd").
 #include "node/host/auth_relay.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,5 +1,5 @@
-// The example engine (docs/own-engine.md). The group's first member orders all requests, and nobody ever replaces it.
-// It writes a slot to its archive before anybody learns of that slot, so it never decides a slot twice.
+// The example engine (docs/integrate/engine.md). The group's first member orders all requests, and nobody ever replaces
+// it. It writes a slot to its archive before anybody learns of that slot, so it never decides a slot twice.
 #pragma once
 
 #include "core/admission/request_queue.hpp"

@@ -1,4 +1,4 @@
-"""The example engine of docs/own-engine.md runs as a cluster, in the simulator, in scenarios and in `bench`."""
+"""The example engine of docs/integrate/engine.md runs as a cluster, in the simulator, in scenarios and in `bench`."""
 
 import json
 import pathlib

@@ -1,4 +1,4 @@
-// The whole program `breakwater`, with one more engine (docs/own-engine.md).
+// The whole program `breakwater`, with one more engine (docs/integrate/engine.md).
 #include "lab/lab_descriptor.hpp"
 #include "node/program.hpp"
 #include "replica/reconfig/chain.hpp"

@@ -1,4 +1,4 @@
-// The two messages of the example engine (docs/own-engine.md), and their bytes.
+// The two messages of the example engine (docs/integrate/engine.md), and their bytes.
 #pragma once
 
 #include "replica/engine_descriptor.hpp"

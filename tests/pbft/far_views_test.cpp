@@ -1,4 +1,4 @@
-// What a liar gains from view-changes for views far ahead (docs/adr/0034-nothing-takes-a-view-change-back.md).
+// What a liar gains from view-changes for views far ahead (docs/design/pbft.md).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/assertions.hpp"

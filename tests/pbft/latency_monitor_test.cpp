@@ -1,4 +1,4 @@
-// When a backup finds its primary slow, and how often it may say so (docs/protocol.md, "A slow primary").
+// When a backup finds its primary slow, and how often it may say so (docs/design/timing.md, "A slow primary").
 #include "pbft/liveness/latency_monitor.hpp"
 
 #include <boost/test/unit_test.hpp>

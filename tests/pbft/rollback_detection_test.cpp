@@ -1,5 +1,5 @@
 // The rollback check: after a restart a replica signs nothing until its peers have returned what it signed
-// (docs/protocol.md).
+// (docs/design/recovery.md).
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/assertions.hpp"

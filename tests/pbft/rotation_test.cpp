@@ -1,4 +1,4 @@
-// Terms, hand-overs and the choice of the next primary (docs/protocol.md, "Judging the primary").
+// Terms, hand-overs and the choice of the next primary (docs/design/timing.md, "Judging the primary").
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/assertions.hpp"

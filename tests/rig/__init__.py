@@ -1,4 +1,4 @@
-"""The rig of all tests on real processes. docs/testing.md says how to use it."""
+"""The rig of all tests on real processes. docs/contribute/testing.md says how to use it."""
 
 from .case import ClusterTest, SharedClusterTest, for_each_engine, full_tier, needs
 from .cluster import ALLOW_ANY_EXPORT, DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster, options_that_accept

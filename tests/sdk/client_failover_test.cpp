@@ -1,4 +1,4 @@
-// What a client does when a connection closes (docs/protocol.md, "Failover").
+// What a client does when a connection closes (docs/design/timing.md, "Failover").
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/assertions.hpp"

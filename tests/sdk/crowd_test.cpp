@@ -1,4 +1,4 @@
-// A client in a crowd sends to the primary, and only a sample to each backup (docs/protocol.md, "A crowd").
+// A client in a crowd sends to the primary, and only a sample to each backup (docs/design/requests.md, "A crowd").
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

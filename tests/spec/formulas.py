@@ -1,4 +1,4 @@
-"""Reads the source of docs/spec/ as first-order logic, and writes it as SMT-LIB.
+"""Reads the source of docs/design/spec/ as first-order logic, and writes it as SMT-LIB.
 
 A `logic` says what sorts, orders and quantifiers become: proof.py has one for any size, and search.py one for a small
 group. A `state` maps each State relation to the name of the SMT function that holds it.
@@ -13,7 +13,7 @@ import subprocess
 import sys
 import textwrap
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "docs/spec"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "docs/design/spec"))
 import pbft
 import theorems
 from language import Function, Relation, Sort, State

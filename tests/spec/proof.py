@@ -55,7 +55,7 @@ class Unbounded:
 
 
 def check_language():
-    """Raises SpecificationError if something in docs/spec/ cannot be read as a formula."""
+    """Raises SpecificationError if something in docs/design/spec/ cannot be read as a formula."""
     translator = Translator(Unbounded(), {relation: SYMBOLS[relation] for relation in STATES})
     for function in [*ACTIONS, *theorems.INVARIANTS]:
         values = list(function.__annotations__.items())
@@ -65,7 +65,7 @@ def check_language():
             else:
                 translator.result(function, values)
         except (SyntaxError, TypeError, ValueError, KeyError, AttributeError) as error:
-            where = f"docs/spec/{function.__module__}.py:{function.__code__.co_firstlineno}"
+            where = f"docs/design/spec/{function.__module__}.py:{function.__code__.co_firstlineno}"
             raise SpecificationError(
                 f"{where}: {function.__name__} or a function that it uses is wrong: {error}"
             ) from None

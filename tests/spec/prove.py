@@ -1,4 +1,4 @@
-"""Checks the models in docs/spec/, and prints each result with its time. Exits with 1 if one fails."""
+"""Checks the models in docs/design/spec/, and prints each result with its time. Exits with 1 if one fails."""
 
 import argparse
 import concurrent.futures
@@ -219,7 +219,7 @@ def main():
         default=1,
         help="slots before the reconfiguration; 2 takes minutes and 3 GB",
     )
-    parser.add_argument("--rewrite", action="store_true", help="write the counterexamples to docs/spec/")
+    parser.add_argument("--rewrite", action="store_true", help="write the counterexamples to docs/design/spec/")
     options = parser.parse_args()
     if options.program and not shutil.which(options.program):
         parser.error(f"{options.program} is no program; build one with 'scripts/build release breakwater'")

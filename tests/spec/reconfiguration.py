@@ -1,4 +1,4 @@
-"""Searches all states of docs/spec/reconfiguration.pml with Spin."""
+"""Searches all states of docs/design/spec/reconfiguration.pml with Spin."""
 
 import pathlib
 import re
@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import tempfile
 
-MODEL = pathlib.Path(__file__).resolve().parents[2] / "docs/spec/reconfiguration.pml"
+MODEL = pathlib.Path(__file__).resolve().parents[2] / "docs/design/spec/reconfiguration.pml"
 
 
 def rules():

@@ -1,4 +1,4 @@
-"""Turns a run in which two correct replicas decide differently into a scenario file (docs/scenarios.md)."""
+"""Turns a run in which two correct replicas decide differently into a scenario file (docs/use/scenario-keys.md)."""
 
 import textwrap
 

@@ -1,4 +1,4 @@
-"""Checks recorded steps of PBFT replicas against docs/spec/pbft.py.
+"""Checks recorded steps of PBFT replicas against docs/design/spec/pbft.py.
 
 Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds
 three rules. A replica sends a statement only when it is on disk, except for a fresh pre-prepare. It executes slots in

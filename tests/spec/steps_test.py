@@ -227,7 +227,9 @@ class Quick(StepsTest):
             self.assertEqual(rejection(view_change(0, slot)), "the view-changes in V are well formed")
 
     def test_too_many_byzantine_replicas_are_named(self):
-        self.assertIn("more than f", self.check_steps(self.play(ROOT / "docs/spec/two_liars_among_four.toml")).stdout)
+        self.assertIn(
+            "more than f", self.check_steps(self.play(ROOT / "docs/design/spec/two_liars_among_four.toml")).stdout
+        )
         self.assertNotIn("more than f", self.check_steps(self.play(ATTACKS / "two_buyers.toml")).stdout)
 
     def test_a_run_of_raft_does_not_count_as_accepted(self):
@@ -235,9 +237,9 @@ class Quick(StepsTest):
         self.assertIn("1 accepted, 0 rejected, 1 without a step of PBFT", done.stdout)
 
     def test_a_mistake_in_the_specification_gets_one_line(self):
-        for folder in ("docs/spec", "tests/spec"):
+        for folder in ("docs/design/spec", "tests/spec"):
             shutil.copytree(ROOT / folder, self.dir / folder)
-        text = (ROOT / "docs/spec/pbft.py").read_text()
+        text = (ROOT / "docs/design/spec/pbft.py").read_text()
         for right, wrong in [
             ("proposed.add(r, v, n)", "proposed.add(r, FIRST_VIEW, n)"),
             ("proposed.add(r, v, n)", "proposed.add(r, v)"),
@@ -246,13 +248,13 @@ class Quick(StepsTest):
             ("is_quorum(signers)", "is_quorum(sgners)"),
             ('    require("it has not left', '    commits.add(r, v, n, d)\n    require("it has not left'),
         ]:
-            (self.dir / "docs/spec/pbft.py").write_text(text.replace(right, wrong))
+            (self.dir / "docs/design/spec/pbft.py").write_text(text.replace(right, wrong))
             for program, *words in [("prove.py", "--only", "no check"), ("steps.py", self.dir)]:
                 done = subprocess.run(
                     [sys.executable, "-B", self.dir / "tests/spec" / program, *words], capture_output=True, text=True
                 )
                 self.assertEqual(done.returncode, 2)
-                self.assertRegex(done.stderr, r"\Ascripts/dev/[a-z-]+: docs/spec/pbft.py:\d+: .+\n\Z")
+                self.assertRegex(done.stderr, r"\Ascripts/dev/[a-z-]+: docs/design/spec/pbft.py:\d+: .+\n\Z")
 
     def test_a_file_without_steps_gets_one_line(self):
         for path in (self.dir / "missing", ATTACKS / "twins.toml", self.play(ATTACKS / "raft_figure_8.toml"), ATTACKS):

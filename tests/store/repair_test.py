@@ -1,4 +1,4 @@
-"""Replicas repair their damaged stores by themselves: real processes, real LMDB (docs/disk.md, "Repair")."""
+"""Replicas repair their damaged stores by themselves: real processes, real LMDB (docs/design/disk.md, "Repair")."""
 
 import re
 

@@ -1,5 +1,5 @@
 // Which part of an exhaustive test a run tries. Without the environment variables, that is always the same small part.
-// scripts/test --full and scripts/dev/soak set them (docs/testing.md).
+// scripts/test --full and scripts/dev/soak set them (docs/contribute/testing.md).
 #pragma once
 
 #include <algorithm>

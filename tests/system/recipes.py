@@ -1,4 +1,4 @@
-"""The recipes of docs/operations.md, one after the other on one group, while a desk books."""
+"""The recipes of docs/operate/, one after the other on one group, while a desk books."""
 
 import re
 import shutil

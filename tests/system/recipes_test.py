@@ -1,4 +1,4 @@
-"""The recipes of docs/operations.md, on hosts whose links delay and lose packets. The group has the default timers."""
+"""The recipes of docs/operate/, on hosts whose links delay and lose packets. The group has the default timers."""
 
 from deploy.package.debian import make_package
 from rig import SEED, ClusterTest

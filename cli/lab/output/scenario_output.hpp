@@ -9,8 +9,8 @@
 
 namespace breakwater::cli {
 
-// Lists the rules and steps, the verdict, and what differs from the scenario's expectations. docs/scenarios.md explains
-// the fields of the JSON.
+// Lists the rules and steps, the verdict, and what differs from the scenario's expectations. docs/use/scenarios.md
+// explains the fields of the JSON.
 CommandResult verdict_result(const scenario::Scenario& scenario, const scenario::Verdict& verdict);
 
 // Throws UserError if the file cannot be written.

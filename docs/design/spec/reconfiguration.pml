@@ -1,4 +1,4 @@
-/* One reconfiguration, for Spin (docs/protocol.md, "Configurations").
+/* One reconfiguration, for Spin (docs/design/reconfig.md, "Configurations").
  *
  * Configuration c has the correct members A, B and D. Its successor has A and the newcomers M and N. One liar is the fourth
  * member of both, so a quorum is all three correct members, or two and the liar.

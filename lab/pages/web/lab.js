@@ -1,5 +1,5 @@
-// The page of `breakwater lab` (docs/lab.md). Its state is an exercise and one scenario file. Each click makes a new
-// file, which lab/pages/lab_site.cpp plays in the simulator.
+// The page of `breakwater lab` (docs/use/lab.md). Its state is an exercise and one scenario file. Each click makes a
+// new file, which lab/pages/lab_site.cpp plays in the simulator.
 import { drawDiagram } from "dashboard/diagram.js";
 import { button, byId, download, html, sentence, shortened, show } from "dashboard/dom.js";
 import { climaxOf, runsOf } from "dashboard/lab_account.js";

@@ -1,5 +1,6 @@
-// Turns a click into one rule or step of a scenario file (docs/scenarios.md). Each function returns the new file. It
-// takes a file as the program writes it: an empty line comes before each table, and the rules come before the steps.
+// Turns a click into one rule or step of a scenario file (docs/use/scenario-keys.md). Each function returns the new
+// file. It takes a file as the program writes it: an empty line comes before each table, and the rules come before the
+// steps.
 
 import { isClient } from "dashboard/account_events.js";
 import { allSends } from "dashboard/client_events.js";

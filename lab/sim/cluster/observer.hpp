@@ -6,7 +6,7 @@
 
 namespace breakwater::sim {
 
-// A property that was violated, and where. docs/testing.md lists the names of the properties.
+// A property that was violated, and where. docs/contribute/simulator.md lists the names of the properties.
 struct Violation {
   std::string property;
   std::string detail;

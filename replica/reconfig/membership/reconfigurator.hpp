@@ -1,5 +1,17 @@
-// Moves one replica from each configuration to the next (docs/protocol.md, "Configurations"). Like Replica, it has no
-// socket and no clock, so both a process and the simulator run it.
+// Moves one replica from each configuration to the next (docs/design/reconfig.md, "Configurations"). Like Replica, it
+// has no socket and no clock, so both a process and the simulator run it.
+//
+// The membership record says which configuration decides the next slot, and whether this store may vote in it. A
+// replica enters the next configuration in three durable steps, and may crash after any of them:
+//
+// 1. It writes the last slot and its checkpoint, and only then sends its end vote. After a crash, it signs the same
+//    vote again.
+// 2. One transaction adds the reconfiguration, updates the membership record and empties the journal. After a crash,
+//    the next start does step 3.
+// 3. It renames the spare key over `key`, and overwrites the old key with zeros. Only then does it vote.
+//
+// So a current key always comes with a store that knows all its votes. If the key is there but that store is not, the
+// replica refuses to start. Overwriting a key does not reach backups or blocks that the disk has moved.
 #pragma once
 
 #include "replica/learner.hpp"

@@ -1,4 +1,4 @@
-"""Books suites through a Breakwater gateway. docs/booking-site.md explains the requests.
+"""Books suites through a Breakwater gateway. docs/integrate/http.md explains the requests.
 
 site = breakwater.Client("http://localhost:8080", token=token)
 print(site.reserve("order-8841", "V1", suite_class="C").suite)

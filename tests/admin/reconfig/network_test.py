@@ -14,7 +14,7 @@ import tomllib
 from admin.reconfig.operators import copy_without_replicas
 from rig import ROOT, TIMEOUT_S, ClusterTest, needs, wait_until
 
-SHOW_KEY, CONVERT_KEY = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/operations/network.md").read_text(), re.S)
+SHOW_KEY, CONVERT_KEY = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/operate/network.md").read_text(), re.S)
 
 
 def read_until(child, is_enough):

@@ -1,4 +1,4 @@
-"""Steady bookings through a gateway, repeated as docs/booking-site.md says."""
+"""Steady bookings through a gateway, repeated as docs/integrate/http.md says."""
 
 import concurrent.futures
 import http.client

@@ -1,4 +1,13 @@
 // Plays the network, the clocks, the hosts, the clients and the liars against the correct replicas of a World.
+//
+// A liar sends any well-formed message that it can sign or has seen, to any replica. It picks views and slots relative
+// to those of its receiver, up to two rotations ahead. It may also repeat a move at every tick, or avoid a conviction
+// until its next turn to lead. Raft gets the same moves without liars.
+//
+// After each move, no assertion has failed, the replicas agree, their memory is bounded, and no correct replica is
+// convicted or quarantined, or has signed what would convict it. At the end, the faults stop, and the liars go on. All
+// correct replicas must then execute more slots than a log window has. Some runs have more than f liars, and check
+// neither agreement, quarantine nor progress.
 #pragma once
 
 #include "tests/fuzz/adversary/byzantine_replicas.hpp"

@@ -50,7 +50,7 @@ class GeneratedClients(SharedApiTest):
                 self.assertEqual(node.get("type"), "string", name)
             if node.get("in") == "path":
                 self.assertFalse(keyword.iskeyword(node["name"]), name)
-            if node.get("in") == "header":  # findings/nswag-date-time-header.sh
+            if node.get("in") == "header":  # NSwag 14.7.1 drops the offset of a date-time, or does not compile
                 self.assertNotIn("format", node["schema"], name)
             if name in ("application/octet-stream", "application/jsonl", "text/html"):
                 self.assertEqual(node["schema"].get("format"), "binary", name)

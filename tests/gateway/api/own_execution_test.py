@@ -1,4 +1,4 @@
-"""A gateway answers from its own execution of the log (docs/adr/0027-learners-count-commits.md)."""
+"""A gateway answers from its own execution of the log (docs/design/calls.md)."""
 
 import re
 import shutil

@@ -1,4 +1,4 @@
-"""Real proxies and real clients: nginx and HAProxy in their default settings and as docs/operations/ sets them up."""
+"""Real proxies and real clients: nginx and HAProxy in their default settings and as docs/operate/ sets them up."""
 
 import os
 import re
@@ -22,8 +22,8 @@ DEFAULTS = {
                       server two 192.0.2.2:8080 check\n""",
 }
 EXAMPLES = {
-    "nginx": (ROOT / "docs/operations/nginx.conf").read_text(),
-    "haproxy": (ROOT / "docs/operations/haproxy.cfg").read_text(),
+    "nginx": (ROOT / "docs/operate/nginx.conf").read_text(),
+    "haproxy": (ROOT / "docs/operate/haproxy.cfg").read_text(),
 }
 
 

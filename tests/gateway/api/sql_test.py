@@ -354,7 +354,7 @@ class Sql(ApiTest):
                         )
         self.assertEqual(occupied, {suite: (booking, state) for suite, (state, booking) in audited.items() if state})
         questions = re.findall(
-            r"^    (SELECT .*?;)", (ROOT / "docs/booking-site.md").read_text(), re.MULTILINE | re.DOTALL
+            r"^(SELECT .*?;)", (ROOT / "docs/integrate/feed.md").read_text(), re.MULTILINE | re.DOTALL
         )
         self.assertEqual(len(questions), 5)
         for target in targets:

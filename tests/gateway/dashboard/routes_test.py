@@ -85,7 +85,7 @@ class Routes(DashboardTest):
             name: set(re.findall(r'"(\w+)"', rest))
             for name, rest in re.findall(r'(?s)\n    \{"(\w+)", (.*?)(?=\n    \{|\Z)', table)
         }
-        document = (ROOT / "docs/dashboard.md").read_text()
+        document = (ROOT / "docs/integrate/events.md").read_text()
         rows = re.findall(r"^\| `(\w+)` \| (?:replica|watcher) \|(.*?)\|", document, re.MULTILINE)
         of_message = code[code.index("message_with = ") : code.index("clang-format off")]
         self.assertEqual(

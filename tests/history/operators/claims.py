@@ -1,4 +1,18 @@
-"""The program's claims. Each function checks one source of them, after every step of a history."""
+"""The program's claims. Each function checks one source of them, after every step of a history.
+
+The only truth is what callers were told, and which faults the history has made. After each step, the script compares
+these with it:
+
+- answers: all attempts of a call get one outcome; a group answers if it has a quorum, and only then.
+- tokens and epochs: each is higher than all earlier ones, also after a restore.
+- `book show`, the gateway's reads, the feed, `changes`: they show exactly the bookings that callers were told of.
+- receipts: the program, the Python verifier and the page `/receipt` accept them, with an old `cluster.toml` and with
+  a new one.
+- `status`, `doctor`, `/metrics`, the probes: they count each fault and no others, and each command once.
+- the audit: it finds no violation, and accuses only liars.
+- exports and restores: a stale export exits with 3; a plan keeps what a sound copy knows, and promises no more than
+  it keeps.
+"""
 
 import json
 import re

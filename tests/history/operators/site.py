@@ -134,7 +134,7 @@ class Site:
     # The feed
 
     def follow_feed(self):
-        """Reads on from the saved position, as docs/booking-site.md says."""
+        """Reads on from the saved position, as docs/integrate/feed.md says."""
         status, content = self.request("GET", f"/v1/changes?follow=false&after={self.feed_position}")
         if status == 410:
             status, content, self.feed_bookings = 200, self.get("/v1/checkpoint"), {}

@@ -11,7 +11,7 @@ from rig import IS_FULL_TIER, ROOT, full_tier, run_program
 
 HERE = pathlib.Path(__file__).resolve().parent
 ATTACKS = sorted((ROOT / "lab/scenario/attacks").glob("*.toml"))
-COUNTEREXAMPLES = sorted((ROOT / "docs/spec").glob("*.toml"))
+COUNTEREXAMPLES = sorted((ROOT / "docs/design/spec").glob("*.toml"))
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 3 if IS_FULL_TIER else 1))
 QUICK_LIVE = ("two_buyers", "two_colluders", "raft_equivocation")
 

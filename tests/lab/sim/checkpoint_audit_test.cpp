@@ -1,5 +1,5 @@
-// Tries to refute docs/audit.md: an audit that begins at a checkpoint finds a sound group safe, finds what is wrong in
-// that state or after it, and says "safe" of nothing that it has not checked.
+// Tries to refute docs/operate/audit.md: an audit that begins at a checkpoint finds a sound group safe, finds what is
+// wrong in that state or after it, and says "safe" of nothing that it has not checked.
 #include <fmt/ranges.h>
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-// Tries to refute docs/protocol.md, "Restoring a group": at any moment, the stores of any n - quorum + 1 correct
+// Tries to refute docs/design/restore.md, "Restoring a group": at any moment, the stores of any n - quorum + 1 correct
 // members lead to a state in which every answered request has its slot and its results.
 #include <boost/test/unit_test.hpp>
 

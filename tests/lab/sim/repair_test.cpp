@@ -1,4 +1,5 @@
-// Replicas fetch what their damaged stores have lost (docs/disk.md, "Repair"). The profile `damage` tries much more.
+// Replicas fetch what their damaged stores have lost (docs/design/disk.md, "Repair"). The profile `damage` tries much
+// more.
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 // What liars leave of a PBFT group's rate over whole rotations, in modelled time
-// (docs/adr/0019-primaries-rotate-and-are-timed.md).
+// (docs/design/timing.md).
 #include "lab/pbft/throughput.hpp"
 
 #include <boost/test/unit_test.hpp>

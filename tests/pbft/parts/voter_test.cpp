@@ -1,4 +1,5 @@
-// The guards of docs/spec/pbft.py: whatever the other parts ask for, the Voter signs nothing that would convict it.
+// The guards of docs/design/spec/pbft.py: whatever the other parts ask for, the Voter signs nothing that would convict
+// it.
 #include "tests/pbft/parts/parts.hpp"
 #include "tests/support/assertions.hpp"
 

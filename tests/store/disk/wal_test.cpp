@@ -1,4 +1,4 @@
-// The write-ahead log of a replica that was killed: damage never passes for a torn end (docs/disk.md).
+// The write-ahead log of a replica that was killed: damage never passes for a torn end (docs/design/disk.md).
 #include <boost/test/unit_test.hpp>
 
 #include "core/random.hpp"

@@ -1,4 +1,5 @@
-// Closed connections replace a dead leader at once, and do not keep the views turning (docs/protocol.md, "Failover").
+// Closed connections replace a dead leader at once, and do not keep the views turning (docs/design/timing.md,
+// "Failover").
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-// A lab goes on when the lies have ended (docs/fault-models.md, "Inject a fault yourself").
+// A lab goes on when the lies have ended (docs/use/faults.md, "Inject a fault yourself").
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

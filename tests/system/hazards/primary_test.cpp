@@ -1,4 +1,4 @@
-// Primaries that lie, stay silent, delay or censor (hazards 1 to 6 of the table in docs/testing.md).
+// Primaries that lie, stay silent, delay or censor (hazards 1 to 6 of the table in docs/contribute/hazards.md).
 #include <boost/test/unit_test.hpp>
 
 #include "lab/fault/fault.hpp"

@@ -1,4 +1,4 @@
-// Whole groups that rotate their primary: what that costs, and who gets no turn (docs/protocol.md, "Judging the
+// Whole groups that rotate their primary: what that costs, and who gets no turn (docs/design/timing.md, "Judging the
 // primary").
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-// A learner that counts the members' commits (docs/adr/0027-learners-count-commits.md).
+// A learner that counts the members' commits (docs/design/calls.md).
 #include "core/engine/slot_assembler.hpp"
 #include "crypto/batch.hpp"
 #include "tests/support/assertions.hpp"

@@ -7,7 +7,7 @@ namespace breakwater::overload {
 
 namespace {
 
-// Sends so many unsigned questions that a replica always has another to read (docs/threat-model.md).
+// Sends so many unsigned questions that a replica always has another to read (docs/design/threats.md).
 class StatusFlood final : public Attacker {
  public:
   StatusFlood(const ClusterDir& cluster, const std::string& desk)

@@ -1,4 +1,5 @@
-// Runs the attacks that the arguments name, or all. Exits with 1 if the group breaks a promise (docs/testing.md).
+// Runs the attacks that the arguments name, or all. Exits with 1 if the group breaks a promise
+// (docs/contribute/testing.md).
 #include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>

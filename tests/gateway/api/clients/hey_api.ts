@@ -1,3 +1,4 @@
+// @hey-api/openapi-ts 0.95.0 takes application/jsonl for one JSON document, so the feed needs `parseAs`.
 // A site that books through the client and the validators of @hey-api/openapi-ts.
 import * as api from "./client";
 import { client } from "./client/client.gen";

@@ -1,5 +1,5 @@
-// How Raft breaks when one member lies: each property of the table in docs/testing.md is violated. What each search
-// needs is stated next to it. Every search stops at the first violating seed.
+// How Raft breaks when one member lies: each property of the table in docs/contribute/hazards.md is violated. What each
+// search needs is stated next to it. Every search stops at the first violating seed.
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"

@@ -1,4 +1,5 @@
-// What Raft survives (the Raft column of the table in docs/testing.md): crashes, silence, clocks and networks.
+// What Raft survives (the Raft column of the table in docs/contribute/hazards.md): crashes, silence, clocks and
+// networks.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
