@@ -17,7 +17,7 @@ enum class ErrorCode : std::uint8_t {
   malformed,         // the request has no commands, or exceeds a limit of Client::send()
   overloaded,        // too many requests wait in this client
   no_quorum,         // too few replicas answered in time
-  stopping,          // the client is being destroyed
+  stopping,          // the client is being destroyed, or was inherited through fork()
   malformed_proof,   // the bytes are not a proof of this kind, or their configurations are not in the cluster's history
   invalid_proof,     // the proof is well formed, but its signatures and contents prove nothing about this cluster
   insecure_cluster,  // the cluster has safeguards switched off for a benchmark, so its proofs mean nothing
