@@ -117,7 +117,9 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
     return call.respond(
         problem(400, "malformed", "ask with ?after=SLOT or ?after=SLOT/INDEX, and perhaps &follow=false"));
   const bool is_sse = accepts(call.request, "text/event-stream");
-  feed->read_replica.await(0, [=, respond = call.respond](bool is_ready) {
+  // The journal trails the bookings, and the caller may have seen their slot in an answer or in a checkpoint.
+  const std::uint64_t executed = feed->read_replica.learner().booking_state().slot();
+  feed->read_replica.await(executed, [=, respond = call.respond](bool is_ready) {
     if (!is_ready) return respond(feed->read_replica.stale_response());
     const feed::Journal::Span& span = feed->read_replica.progress().span;
     const feed::EventIds& ids = feed->read_replica.progress().ids;
