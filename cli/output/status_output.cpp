@@ -162,7 +162,8 @@ void add_replica_notes(Lines& text, const ClusterDir& cluster, const StatusRepor
     note(fmt::format("it and {} have heard nothing from each other for some seconds", named_replicas(others->second)));
   }
 
-  if (!r.byzantine.empty()) note(fmt::format("BYZANTINE: {}, {}", r.byzantine, lies_in_words(r.lies)));
+  if (is_lying_strategy(r.byzantine)) note(fmt::format("BYZANTINE: {}, {}", r.byzantine, lies_in_words(r.lies)));
+  else if (!r.byzantine.empty()) note(fmt::format("BYZANTINE: {}, which tells no lie", r.byzantine));
   if (!r.mutant.empty()) note("MUTANT: " + r.mutant);
   else if (r.is_marked_as_byzantine && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
   if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
