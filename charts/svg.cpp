@@ -19,10 +19,15 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kXmlReplacements[] = {
     {"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"\uFFFE", "\uFFFD"}, {"\uFFFF", "\uFFFD"}};
 
+// The JSON writer replaces each invalid byte with U+FFFD.
+std::string with_valid_utf8(std::string_view text) {
+  return gateway::Json::parse(gateway::serialize(text)).get<std::string>();
+}
+
 }  // namespace
 
 std::string escaped(std::string_view text) {
-  auto valid = gateway::Json::parse(gateway::serialize(text)).get<std::string>();
+  std::string valid = with_valid_utf8(text);
   for (const auto& [from, to] : kXmlReplacements)
     valid = valid | std::views::split(from) | std::views::join_with(to) | std::ranges::to<std::string>();
   return printable(std::move(valid));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "core/text/listed.hpp"
@@ -88,8 +89,7 @@ std::vector<std::chrono::sys_days> DateTable::settle() const {
     values.push_back(*meanings.begin());
     if (meanings.size() == 1) continue;
 
-    std::vector<std::string> words(meanings.size());
-    std::ranges::transform(meanings, words.begin(), iso_date);
+    const auto words = meanings | std::views::transform(iso_date) | std::ranges::to<std::vector>();
     const bool is_month_open = against[0] == nullptr && against[1] == nullptr;
     throw file_.error_at(
         day.line, fmt::format("'{}' is ambiguous: day and {} could be swapped, so it may be {}; {}", trimmed(day.text),

@@ -95,6 +95,7 @@ bool has_pairs(Records records) {
   return (is_pair(records.front()) || is_above_pair) && row_labels(records).matches < 2;
 }
 
+// A list of pairs beats a matrix with one matching region, and loses to one with two.
 std::size_t score_as_round_trips(Records records) {
   if (names_from_and_to(records.front())) return SIZE_MAX;
   return has_pairs(records) ? 3 : 2 * row_labels(records).matches;

@@ -142,7 +142,7 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
   try {
     migrate(*root, options);
     Scenario scenario = read_scenario(TableReader(*root, "the top level"), target, options);
-    scenario.explanation = leading_comment(*decode_text(text));
+    scenario.explanation = leading_comment(*decode_text(text));  // parse_toml() has checked the encoding
     return scenario;
   } catch (const FileError& mistake) {
     return error(mistake.line, mistake.what());

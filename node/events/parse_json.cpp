@@ -40,7 +40,7 @@ std::optional<std::string> json_excess(std::string_view text) {
 
 std::string json_syntax_error(const std::exception& error) {
   std::string_view reason = error.what();
-  reason.remove_prefix(reason.find("] ") + 2);                // after "[json.exception.parse_error.101"
+  reason.remove_prefix(reason.find("] ") + 2);                // drops the prefix [json.exception...]
   return fmt::format("is not valid JSON ({:.240})", reason);  // it quotes the last token, however long
 }
 

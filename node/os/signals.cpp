@@ -32,11 +32,12 @@ void on_stop_signal(int number) {
 // asks the terminal itself: tcgetpgrp(3) fails once it has hung up, or its session has ended.
 void stop_when_closed(const FileDescriptor& terminal) {
   constexpr std::chrono::milliseconds kPause{250};
-  constexpr int kLooksForBackground = 3;  // a shell that exits takes the foreground back just before
-  int looks_in_background = ::tcgetpgrp(terminal.get()) == ::getpgrp() ? 0 : kLooksForBackground;
+  // A shell takes the foreground back just before it exits. So only this many polls in a row mean the background.
+  constexpr int kPollsForBackground = 3;
+  int polls_in_background = ::tcgetpgrp(terminal.get()) == ::getpgrp() ? 0 : kPollsForBackground;
   for (pid_t foreground = 0; (foreground = ::tcgetpgrp(terminal.get())) >= 0; std::this_thread::sleep_for(kPause))
-    looks_in_background = foreground == ::getpgrp() ? 0 : std::min(looks_in_background + 1, kLooksForBackground);
-  if (looks_in_background < kLooksForBackground) ::kill(::getpid(), SIGTERM);
+    polls_in_background = foreground == ::getpgrp() ? 0 : std::min(polls_in_background + 1, kPollsForBackground);
+  if (polls_in_background < kPollsForBackground) ::kill(::getpid(), SIGTERM);
 }
 
 void watch_terminal() {

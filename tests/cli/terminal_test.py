@@ -42,6 +42,14 @@ class InTerminal(ClusterTest):
             r"of 1000000 seeds, .*(a second|each), \d+ \w+ left"
         )
 
+    def test_a_trace_shows_progress_while_it_is_read(self):
+        self.cluster.run("init")
+        os.mkfifo(trace := self.cluster.tmp / "trace.csv")
+        terminal = Terminal(self, PROGRAM, "replay", trace, "--dir", self.cluster.dir)
+        with trace.open("w") as out:  # the file does not end before the progress is shown
+            out.write("date,action,voyage,class,booking\n" + "2030-01-01,reserve,V,C,1\n" * 100_000)
+            terminal.shows(r"[1-9]\d* lines read")
+
     def test_a_command_that_waits_says_so_and_erases_that_before_its_result(self):
         self.cluster.run("init")
         terminal = Terminal(self, PROGRAM, "status", "--wait", "--timeout", 120, "--dir", self.cluster.dir)
