@@ -52,6 +52,9 @@ std::optional<double> decimal_number(std::string_view text) {
   return number;
 }
 
-std::string cell_in_words(std::string_view text) { return text.empty() ? "empty" : fmt::format("'{:.40}'", text); }
+std::string cell_in_words(std::string_view text) {
+  const std::string shown = fmt::format("{:.40}", text);
+  return text.empty() ? "empty" : fmt::format("'{}{}'", shown, shown.size() < text.size() ? "..." : "");
+}
 
 }  // namespace breakwater

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/text/printable.hpp"
 #include "lab/csv/cells.hpp"
+#include "lab/csv/date_spellings.hpp"
 #include "store/files/decode_text.hpp"
 
 namespace breakwater {
@@ -55,6 +57,35 @@ RecordEnd take_record(std::string_view& text, char separator, std::vector<std::s
 
   if (!text.empty()) text.remove_prefix(text.starts_with("\r\n") ? 2 : 1);
   return RecordEnd::complete;
+}
+
+// For each cell that `line` would have if quotes meant nothing: whether it is a number or a date.
+std::vector<bool> values_in_line(std::string line, char separator) {
+  std::erase(line, '"');
+  std::vector<bool> values;
+  for (const auto part : std::views::split(line, separator)) {
+    const std::string_view cell = trimmed(std::string_view(part));
+    const auto date = split_time(cell);
+    values.push_back(decimal_number(cell) || (date && read_day(date->day)));
+  }
+  return values;
+}
+
+// Two stray quotes, such as ditto marks, make one cell of all that is between them. `text` is one record with `cells`
+// cells. Returns how far below its first line another line looks like a record too: both have enough separators, and
+// a number or a date in the same column.
+std::optional<std::size_t> swallowed_line(std::string_view text, char separator, std::size_t cells) {
+  std::vector<bool> first;
+  for (std::size_t start = 0, end = 0; start < text.size(); start = end + 1) {
+    end = std::min(text.find_first_of("\r\n", start), text.size());
+    const std::vector<bool> values = values_in_line(std::string(text.substr(start, end - start)), separator);
+    if (start == 0) first = values;
+    if (start == 0 || std::min(first.size(), values.size()) < cells) continue;
+    for (std::size_t column = 0; column < cells; ++column) {
+      if (first[column] && values[column]) return count_line_ends(text.substr(0, start));
+    }
+  }
+  return std::nullopt;
 }
 
 // Returns the records in which the header may be, up to the first mistake.
@@ -157,6 +188,12 @@ bool CsvReader::next(CsvRecord& record) {
     const std::string_view taken = unread().substr(0, unread().size() - rest.size());
     record.line = std::exchange(line_, line_ + count_line_ends(taken));
     at_ += taken.size();
+    const bool may_span_lines = line_ - record.line > 1 || rest.empty();  // the last line may lack its end
+    if (const auto below = may_span_lines ? swallowed_line(taken, separator_, record.cells.size()) : std::nullopt) {
+      throw error_at(record.line, fmt::format("a quote opens in this line, and makes line {} part of its cell, though "
+                                              "that looks like a line of the table; close or remove the quote",
+                                              record.line + *below));
+    }
     if (record.width() > 0) return true;
   }
   return false;
