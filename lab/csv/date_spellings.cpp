@@ -105,13 +105,20 @@ std::optional<std::chrono::microseconds> take_clock_time(std::string_view& text)
          microseconds(whole_number(fraction).value_or(0));
 }
 
-// Reads "Z", "UTC", "+01", "-0130" or "GMT+01:00", and returns how far that zone is ahead of UTC.
+// Whether this is "CET", "(Central European Time)" or the like.
+bool is_zone_name(std::string_view text) {
+  const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
+  return (text.starts_with('(') && text.ends_with(')')) || (text.size() >= 3 && std::ranges::all_of(text, is_capital));
+}
+
+// Reads "Z", "UTC", "+01", "-0130 NDT" or "GMT+01:00", and returns how far that zone is ahead of UTC.
 std::optional<std::chrono::minutes> take_zone(std::string_view& text) {
   const bool names_utc = take_word(text, "Z") || take_word(text, "UTC") || take_word(text, "GMT");
   std::string_view rest = trimmed(text);
   const int sign = take_sign(rest, '+') ? 1 : take_sign(rest, '-') ? -1 : 0;
   std::string digits(take_digits(rest));
   digits += take_sign(rest, ':') ? take_digits(rest) : digits.size() <= 2 ? "00" : "";
+  if (is_zone_name(trimmed(rest))) rest = "";
   if (sign == 0 || digits.size() < 3 || digits.size() > 4 || !rest.empty())
     return names_utc ? std::optional(std::chrono::minutes(0)) : std::nullopt;
 
@@ -119,20 +126,36 @@ std::optional<std::chrono::minutes> take_zone(std::string_view& text) {
   return std::chrono::minutes(sign * (small_number(digits) / 100 * 60 + small_number(digits) % 100));
 }
 
-// Writes the time of 20300131T110213Z or 20300131110213 with colons.
-std::optional<std::string> with_colons(std::string_view text) {
+// Writes the time of 20300131T110213Z, 20300131T1102 or 20300131110213 with colons.
+std::optional<std::string> compact_time_with_colons(std::string_view text) {
   std::string_view digits = take_digits(text);
   const std::string_view day = take_front(digits, 8);
-  if (digits.empty() && take_sign(text, 'T')) digits = take_digits(text);
-  if (day.size() != 8 || digits.size() != 6) return std::nullopt;
-  return fmt::format("{} {}:{}:{}{}", day, digits.substr(0, 2), digits.substr(2, 2), digits.substr(4), text);
+  const bool has_t = digits.empty() && take_sign(text, 'T');
+  if (has_t) digits = take_digits(text);
+  if (day.size() != 8 || (digits.size() != 6 && (digits.size() != 4 || !has_t))) return std::nullopt;
+  return fmt::format("{} {}:{}:{:0>2}{}", day, digits.substr(0, 2), digits.substr(2, 2), digits.substr(4), text);
+}
+
+// Writes a time at the end, such as "3 PM" or "11.02 Uhr", with colons. Its word tells it from a part of the date.
+std::optional<std::string> spoken_time_with_colons(std::string_view text) {
+  const std::size_t end = text.find_last_of(kDigits) + 1, start = text.substr(0, end).rfind(' ') + 1;
+  std::string_view word = text.substr(end);
+  const bool names_time = take_word(word, "AM") || take_word(word, "PM") || take_word(word, "UHR");
+  if (!names_time || text.contains(':')) return std::nullopt;
+  std::string time(text.substr(start, end - start));
+  std::ranges::replace(time, '.', ':');
+  return fmt::format("{}{}{}{}", text.substr(0, start), time, time.contains(':') ? "" : ":00", text.substr(end));
 }
 
 std::optional<DayAndTime> split_time_with_colons(std::string_view text) {
   const std::size_t colon = text.find(':');
   if (colon == std::string_view::npos) return DayAndTime{std::string(text)};
 
-  const std::string_view before = take_front(text, text.substr(0, colon).find_last_not_of(kDigits) + 1);
+  const std::string_view up_to_colon = text.substr(0, colon);
+  const std::size_t digits_start = up_to_colon.find_last_not_of(kDigits) + 1;
+  const bool follows_year = colon - digits_start == 4;  // as in a web server's 31/Jan/2030:11:02:13
+  const std::string_view before = follows_year ? up_to_colon : text.substr(0, digits_start);
+  text.remove_prefix(follows_year ? colon + 1 : digits_start);
   const auto time = take_clock_time(text);
   if (!time) return std::nullopt;
   const auto zone = take_zone(text);
@@ -150,7 +173,12 @@ std::optional<DayReadings> read_day(std::string_view text) {
   const std::vector<std::string_view>& n = parts->numbers;
   if (!parts->month.empty()) {
     if (n.size() != 2) return std::nullopt;
-    return only(n[0].size() == 4 ? day_of(n[0], parts->month, n[1]) : day_of(n[1], parts->month, n[0]));
+    const auto day_first = day_of(n[1], parts->month, n[0]), year_first = day_of(n[0], parts->month, n[1]);
+    const bool may_begin_with_year = kDigits.contains(text.front()) && parts->delimiter != '.';  // as 30-Mar-01
+    if (day_first && year_first && may_begin_with_year) return DayReadings{{day_first, std::nullopt, year_first}};
+    if (n[0].size() == 4) return only(year_first);
+    return day_first ? std::optional(DayReadings{{day_first, day_first, n[1].size() == 4 ? day_first : std::nullopt}})
+                     : std::nullopt;
   }
   if (n.size() == 1 && n[0].size() == 8) return only(day_of(n[0].substr(0, 4), n[0].substr(4, 2), n[0].substr(6)));
   if (n.size() != 3) return std::nullopt;
@@ -164,7 +192,7 @@ std::optional<DayReadings> read_day(std::string_view text) {
 }
 
 std::optional<DayAndTime> split_time(std::string_view text) {
-  const std::optional<std::string> rewritten = with_colons(text);
+  const auto rewritten = compact_time_with_colons(text).or_else([&] { return spoken_time_with_colons(text); });
   return split_time_with_colons(rewritten ? std::string_view(*rewritten) : text);
 }
 

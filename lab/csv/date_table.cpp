@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <ranges>
 #include <set>
 
 #include "core/text/listed.hpp"
-#include "core/text/whole_number.hpp"
 #include "lab/csv/cells.hpp"
 
 namespace breakwater {
@@ -17,11 +17,15 @@ namespace {
 
 constexpr std::string_view kWriteIsoDates = "write dates like 2030-01-31 (in a spreadsheet, as YYYY-MM-DD)";
 
-// Ten digits are seconds, and thirteen are milliseconds. Both cover the years from 2001 to 2286.
+// Ten digits are seconds, which may have a fraction, and thirteen are milliseconds. Both cover the years from 2001 to
+// 2286.
 std::optional<DayAndTime> unix_time(std::string_view text) {
-  const auto number = text.size() == 10 || text.size() == 13 ? whole_number(text) : std::nullopt;
-  if (!number) return std::nullopt;
-  return DayAndTime{"1970-01-01", std::chrono::milliseconds(*number * (text.size() == 10 ? 1000 : 1)), true};
+  const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const auto number = digits == 10 || digits == 13 ? decimal_number(text) : std::nullopt;
+  if (!number || text.find_first_of("eE") != std::string_view::npos) return std::nullopt;
+  const std::chrono::sys_time moment{std::chrono::microseconds(std::llround(*number * (digits == 10 ? 1e6 : 1e3)))};
+  const auto day = std::chrono::floor<std::chrono::days>(moment);
+  return DayAndTime{iso_date(day), moment - day, true};
 }
 
 }  // namespace
@@ -78,6 +82,21 @@ std::vector<std::chrono::sys_days> DateTable::settle() const {
     throw file_.error_at(day.line, fmt::format("'{}' and '{}' in line {} have day and month in different orders; {}",
                                                trimmed(day.text), trimmed(other->text), other->line, kWriteIsoDates));
   }
+
+  // Spreadsheets write 30-Mar-01 with the day first. That is in doubt only if the year first brings the dates closer.
+  const auto spread = [&](std::size_t order) {
+    const auto day_in_order = [order](const Day& day) {
+      const auto& by_order = day.readings.by_order;
+      return day.readings.delimiter == 0
+                 ? *by_order[order]
+                 : **std::ranges::find_if(by_order, [](const auto& reading) { return reading.has_value(); });
+    };
+    const auto [first, last] = std::ranges::minmax(days_ | std::views::transform(day_in_order));
+    return last - first;
+  };
+  auto& against_named = objections[0];  // dates that name their month have no delimiter
+  const bool is_year_open = !days_.empty() && against_named[0] == nullptr && against_named[2] == nullptr;
+  if (is_year_open && spread(2) >= spread(0)) against_named[2] = &days_.front();
 
   std::vector<std::chrono::sys_days> values;
   for (const Day& day : days_) {

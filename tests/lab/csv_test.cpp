@@ -112,12 +112,17 @@ BOOST_AUTO_TEST_CASE(each_unambiguous_spelling_of_a_day_is_read) {
 }
 
 BOOST_AUTO_TEST_CASE(each_unambiguous_spelling_of_a_time_is_read) {
-  for (const char* text : {"2030-03-31 13:02", "2030-03-31T13:02:00.000Z", "2030-03-31 15:02:00+02", "3/31/30 1:02 PM",
-                           "2030-04-01T00:32:00+11:30", "2030-03-31 08:02:00 -0500", "31.03.2030, 13:02 Uhr",
-                           "20300331T130200Z", "20300331130200", "Sun Mar 31 13:02:00 UTC 2030",
-                           "Sun, 31 Mar 2030 13:02:00 GMT", "1901192520", "1901192520000"})
+  for (const char* text :
+       {"2030-03-31 13:02", "2030-03-31T13:02:00.000Z", "2030-03-31 15:02:00+02", "3/31/30 1:02 PM",
+        "2030-04-01T00:32:00+11:30", "2030-03-31 08:02:00 -0500", "31.03.2030, 13:02 Uhr", "20300331T130200Z",
+        "20300331130200", "Sun Mar 31 13:02:00 UTC 2030", "Sun, 31 Mar 2030 13:02:00 GMT", "1901192520",
+        "1901192520000", "2030-03-31 13:02:00 +0000 UTC",
+        "Sun Mar 31 2030 14:02:00 GMT+0100 (Central European Standard Time)", "31/Mar/2030:13:02:00 +0000",
+        "31.03.2030 13.02 Uhr", "20300331T1302"})
     BOOST_TEST(moment_of({text}) == "2030-03-31 13:2:0.0", text);
   BOOST_TEST(moment_of({"3/31/2030 12:00:01.25 a.m."}) == "2030-03-31 0:0:1.250000");
+  BOOST_TEST(moment_of({"3/31/2030 3 PM"}) == "2030-03-31 15:0:0.0");
+  BOOST_TEST(moment_of({"1901192520.25"}) == "2030-03-31 13:2:0.250000");
 }
 
 BOOST_AUTO_TEST_CASE(other_dates_of_the_file_tell_day_from_month) {
@@ -131,6 +136,7 @@ BOOST_AUTO_TEST_CASE(a_date_that_is_ambiguous_or_wrong_is_refused_with_its_cause
        "t:2: '03/04/2030' is ambiguous: day and month could be swapped, so it may be 2030-03-04 or 2030-04-03"},
       {{"03/04/2030", "13.04.2030"}, "t:1: '03/04/2030' is ambiguous"},
       {{"31/01/30"}, "t:1: '31/01/30' is ambiguous: day and year could be swapped"},
+      {{"30-Mar-01", "30-Mar-02"}, "t:1: '30-Mar-01' is ambiguous: day and year could be swapped"},
       {{"13/04/2030", "04/13/2030"},
        "t:2: '04/13/2030' and '13/04/2030' in line 1 have day and month in different orders"},
       {{"2030-01-01T10:00Z", "2030-01-01T10:00"}, "t:2: date has a time zone in line 1, but none in line 2"},
