@@ -21,10 +21,56 @@ using Records = std::span<const CsvRecord>;  // the first is the header
 constexpr std::size_t kMaxRoundTripsBytes = std::size_t{4} << 20;
 constexpr std::string_view kFromHeadings[] = {"from", "source", "src", "origin"};
 constexpr std::string_view kToHeadings[] = {"to", "destination", "dest", "dst", "target"};
-constexpr std::string_view kValueHeadings[] = {
-    "ms", "milliseconds", "rtt", "rtt_ms", "roundtrip", "roundtrip(ms)", "round_trip_ms", "latency", "latency_ms"};
-constexpr std::string_view kOtherUnits[] = {"seconds", "_s",       "(s)", "_us", "(us)",
-                                            "\u03BCs", "\u03BCs)", "_ns", "(ns)"};
+constexpr std::string_view kValueHeadings[] = {"", "rtt", "roundtrip", "roundtriptime", "latency", "ping"};
+constexpr std::string_view kSumLabels[] = {"total", "sum", "average", "mean"};
+constexpr std::string_view kMilliseconds[] = {"ms", "msec", "millis", "millisecond", "milliseconds", "millisekunden"};
+constexpr std::string_view kOtherUnits[] = {
+    "s",     "sec",     "secs",  "sek", "us",         "\u03BCs",    "usec",  "\u03BCsec", "micros", "ns",  "nsec",
+    "nanos", "minutes", "hours", "km",  "kilometers", "kilometres", "miles", "mbps",      "gbps",   "hops"};
+
+// Returns the words of a heading or a title, folded(). It leaves out "US" and the unit of a quantity, as in "for 60 s".
+std::vector<std::string> words_of_heading(std::string_view text) {
+  std::vector<std::string> words;
+  for (std::size_t start = 0, end = 0; start < text.size(); start = end + 1) {
+    end = std::min(text.find_first_of(" \t\r\n_-/\\()[],.:", start), text.size());
+    const std::string_view word = text.substr(start, end - start), rest = text.substr(end);
+    const bool stands_alone = start == 0 || text[start - 1] == ' ';
+    const bool is_country = (word == "US" && stands_alone) || (folded(word) == "us" && rest.starts_with('-'));
+    const bool is_quantity = stands_alone && !words.empty() && decimal_number(words.back());
+    if (!word.empty()) words.push_back(is_country || is_quantity ? "?" : folded(word));
+  }
+  return words;
+}
+
+// The heading of the round trips may name their unit, and otherwise the title may.
+void expect_milliseconds(const CsvReader& file, const CsvRecord& header, std::size_t column) {
+  const auto is_ms = [](const std::string& word) {
+    return std::ranges::contains(kMilliseconds, word) || word.ends_with("milliseconds");
+  };
+  const auto is_other = [](const std::string& word) {
+    return std::ranges::contains(kOtherUnits, word) || word.ends_with("seconds") || word.ends_with("sekunden");
+  };
+  std::vector<CsvRecord> labels{{header.line, {std::string(header.cell(column))}}};
+  labels.append_range(file.title());
+  for (const CsvRecord& record : labels) {
+    for (const std::string& cell : record.cells) {
+      const std::vector<std::string> words = words_of_heading(cell);
+      if (std::ranges::any_of(words, is_ms)) return;
+      if (std::ranges::none_of(words, is_other)) continue;
+      throw file.error_at(record.line, fmt::format("{} is not in milliseconds; convert the numbers, and write ms there",
+                                                   cell_in_words(cell)));
+    }
+  }
+}
+
+// Whether this is "RTT", "Latency (ms)", "round_trip_ms", "ms" or the like.
+bool names_round_trips(std::string_view heading) {
+  std::string name;
+  for (const std::string& word : words_of_heading(heading)) {
+    if (word != "in" && !std::ranges::contains(kMilliseconds, word)) name += word;
+  }
+  return std::ranges::contains(kValueHeadings, name);
+}
 
 std::string_view without_unit(std::string_view cell) {
   return cell.ends_with("ms") ? trimmed(cell.substr(0, cell.size() - 2)) : cell;
@@ -47,8 +93,9 @@ std::optional<std::size_t> column_headed(const CsvRecord& header, std::span<cons
   return std::nullopt;
 }
 
+// With no third heading, from and to are the captions above a pivot table.
 bool names_from_and_to(const CsvRecord& header) {
-  return column_headed(header, kFromHeadings) && column_headed(header, kToHeadings);
+  return header.width() > 2 && column_headed(header, kFromHeadings) && column_headed(header, kToHeadings);
 }
 
 bool is_pair(const CsvRecord& record) {
@@ -135,6 +182,7 @@ RoundTrips::RoundTrips(CsvReader file) : file_(file.name()), records_{file.find_
   if (records_.size() > 1 && records_[1].width() == header.width() + 1 && records_[1].cell(0) == header.cell(0))
     header.cells.insert(header.cells.begin(), "");
   take_matrix(row_labels(records_).column);
+  expect_milliseconds(file, header, label_column_);
 }
 
 void RoundTrips::take_matrix(std::size_t label_column) {
@@ -175,23 +223,27 @@ void RoundTrips::take_pairs(const CsvReader& file) {
   for (std::size_t column = 0; column < header.cells.size(); ++column) {
     if (column != from && column != to && !header.cells[column].empty()) others.push_back(column);
   }
-  const auto value = others.size() == 1 ? others.front() : column_headed(header, kValueHeadings);
-  if (!value) throw error_at(header.line, "it is not clear which column has the round trips; name it ms");
-  const std::string heading = folded(header.cells[*value]);
-  const auto is_its_unit = [&](std::string_view unit) { return heading.ends_with(unit); };
-  if (!heading.ends_with("milliseconds") && std::ranges::any_of(kOtherUnits, is_its_unit)) {
-    throw error_at(header.line, fmt::format("the column {} is not in milliseconds; convert it, and name it ms",
-                                            cell_in_words(header.cells[*value])));
-  }
+  if (others.size() > 1)
+    std::erase_if(others, [&](std::size_t column) { return !names_round_trips(header.cells[column]); });
+  if (others.size() != 1)
+    throw error_at(header.line, "it is not clear which column has the round trips in milliseconds; name only that ms");
+  const std::size_t value = others.front();
+  expect_milliseconds(file, header, value);
 
   NameTable names(file, "region");
   for (const CsvRecord& row : Records(records_).subspan(is_pair(header) && !is_named ? 0 : 1)) {
     if (row.width() > header.cells.size()) throw error_at(row.line, "this line has more cells than the header");
-    if (row.cell(from).empty() || row.cell(to).empty()) continue;  // a note, or a sum
+    if (row.cell(from).empty() || row.cell(to).empty()) {
+      const std::string label = folded(row.cell(row.cell(from).empty() ? to : from));
+      if (label.empty() || std::ranges::contains(kSumLabels, label) || !is_number(row.cell(value))) continue;  // a note
+      throw error_at(row.line,
+                     "this line has a round trip, but only one region; name both (merged cells are saved "
+                     "empty), or remove the line");
+    }
     names.add(row.cell(from), row.line);
     names.add(row.cell(to), row.line);
-    pairs_.emplace(std::pair(row.cells[from], row.cells[to]), Cell{row.line, std::string(row.cell(*value))});
-    note_decimal_mark(row.cell(*value));
+    pairs_.emplace(std::pair(row.cells[from], row.cells[to]), Cell{row.line, std::string(row.cell(value))});
+    note_decimal_mark(row.cell(value));
   }
   regions_.assign(names.names().begin(), names.names().end());
   if (regions_.empty()) throw error_at(header.line, "no line names two regions; write lines like paris,tokyo,220");

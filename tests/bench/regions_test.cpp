@@ -54,6 +54,9 @@ BOOST_AUTO_TEST_CASE(each_form_of_a_table_gives_the_same_round_trips) {
         "tokyo;paris;region\n1\u00A0200,5;0;paris\n0;1 200,5;tokyo\n",
         "region,paris,tokyo,note\nparis,0,1200.5,by cable\ntokyo,1200.5,0,\n", "from,to,ms\nparis,tokyo,1200.5\n",
         "Pairs\nsite 1|site 2|time\nparis|tokyo|1200.5 ms\ntokyo|paris|1200.5 ms\n", "paris,tokyo,1200.5\n",
+        "source,destination,Latency (ms),loss\nparis,tokyo,1200.5,0\nAverage,,1200.5\n",
+        "from,to,\n,paris,tokyo\nparis,,1200.5\ntokyo,1200.5,\n",  // a pivot table
+        "Pings from the US for 60 s\nregion,paris,tokyo\nparis,,1200.5\ntokyo,1200.5,\n",
         "RTT;Hops;To;From\n1200,5;9;tokyo;paris\n"}) {
     BOOST_TEST_CONTEXT(table) {
       const RoundTrips trips(CsvReader::of_text(table, "test.csv"));
@@ -94,7 +97,13 @@ BOOST_AUTO_TEST_CASE(an_ambiguous_table_is_refused) {
       {"from,to,ms\na,b,1\nB,a,2\n", ":3: the region 'B' differs from 'b' in line 2"},
       {"from,to,ms\na,c,1\nb,c,2\n", ":3: the round trip from a to b is missing"},
       {"from,to,min,max\na,b,1,2\n", ":1: it is not clear which column"},
-      {"from,to,seconds\na,b,0.1\n", ":1: the column 'seconds' is not in milliseconds"},
+      {"from,to,seconds\na,b,0.1\n", ":1: 'seconds' is not in milliseconds"},
+      {"from,to,rtt [s]\na,b,0.1\n", ":1: 'rtt [s]' is not in milliseconds"},
+      {"from,to,rtt_sec\na,b,0.1\n", ":1: 'rtt_sec' is not in milliseconds"},
+      {"from,to,km\na,b,900\n", ":1: 'km' is not in milliseconds"},
+      {"RTT (s),a,b\na,0,1\nb,1,0\n", ":1: 'RTT (s)' is not in milliseconds"},
+      {"Pings in \u00B5s\n,a,b\na,0,1\nb,1,0\n", ":1: 'Pings in \u00B5s' is not in milliseconds"},
+      {"from,to,ms\na,b,10\n,c,200\nb,c,30\nc,a,20\n", ":3: this line has a round trip, but only one region"},
       {"from,to,ms\na,b,1,5\n", ":2: this line has more cells"}};
   for (const auto& [table, what] : kRefusals) {
     BOOST_TEST_CONTEXT(table) {
