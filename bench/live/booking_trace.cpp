@@ -6,12 +6,14 @@
 #include <cmath>
 #include <unordered_map>
 #include <unordered_set>
+#include <utility>
 
 #include "admin/progress.hpp"
 #include "booking/limits.hpp"
 #include "booking/names.hpp"
 #include "booking/new_names.hpp"
 #include "core/text/plural.hpp"
+#include "core/text/printable.hpp"
 #include "lab/csv/cells.hpp"
 #include "lab/csv/date_table.hpp"
 #include "lab/csv/name_table.hpp"
@@ -27,6 +29,7 @@ class Trace::Reader {
   void read_all() {
     trace_.has_stays_ = columns_.arrival.has_value();
     expect_no_booking_in_title();
+    find_status_columns();
     ProgressLine progress("lines read", std::nullopt);
     while (file_.next(record_)) {
       if (record_.cells == columns_.header.cells || is_sum()) continue;  // joined exports repeat their header
@@ -45,14 +48,21 @@ class Trace::Reader {
 
  private:
   static constexpr std::size_t kRowsPerProgress = 4096;
+  static constexpr std::size_t kMaxClassBytes = booking::kMaxNameBytes - 2;         // its first suite is named CLASS-1
+  static constexpr std::string_view kActions[] = {"reserve", "confirm", "cancel"};  // as Action
 
   UserError mistake(const std::string& what) const { return file_.error_at(record_.line, what); }
 
   // A spreadsheet may have sorted the header in among the bookings.
   void expect_no_booking_in_title() const {
     for (const CsvRecord& above : file_.title()) {
-      const auto date = split_time(above.cell(*columns_.date));
-      if (above.width() < columns_.needed_cells || !date || !read_day(date->day)) continue;
+      const auto has_date = [&](std::size_t column) {
+        const auto date = split_time(above.cell(column));
+        return date && read_day(date->day);
+      };
+      const bool is_booking = trace_.has_stays_ ? has_date(*columns_.arrival)
+                                                : std::ranges::contains(kActions, folded(above.cell(*columns_.action)));
+      if (above.width() < columns_.needed_cells || !has_date(*columns_.date) || !is_booking) continue;
       throw file_.error_at(above.line, fmt::format("this line looks like a booking, but the header is in line {}; move "
                                                    "the header above it, or remove it",
                                                    columns_.header.line));
@@ -61,11 +71,32 @@ class Trace::Reader {
 
   // Whether this is a line of totals, which has that word in its first cell, and no date.
   bool is_sum() const {
-    static constexpr std::string_view kWords[] = {"total", "totals", "grandtotal", "sum", "summe", "gesamt"};
+    static constexpr std::string_view kWords[] = {"total", "totals", "grandtotal",  "totalresult",   "sum",
+                                                  "summe", "gesamt", "gesamtsumme", "gesamtergebnis"};
     const std::string& first = *std::ranges::find_if_not(record_.cells, &std::string::empty);
     const std::string_view date = record_.cell(*columns_.date);
     if (date.find_first_of("0123456789") != std::string_view::npos) return false;
     return std::ranges::contains(kWords, folded(first.substr(0, first.find(':'))));
+  }
+
+  void find_status_columns() {
+    for (std::size_t column = 0; column < columns_.header.cells.size(); ++column) {
+      const std::string heading = folded(columns_.header.cells[column]);
+      if (heading.ends_with("status") || heading == "state") status_columns_.push_back(column);
+    }
+  }
+
+  // Each stay takes a suite, but an export may also list those that did not take place.
+  void expect_not_cancelled() const {
+    static constexpr std::string_view kStems[] = {"cancel", "storn", "noshow", "no-show", "no_show"};
+    for (const std::size_t column : status_columns_) {
+      const std::string status = folded(record_.cell(column));
+      if (std::ranges::none_of(kStems, [&](std::string_view stem) { return status.starts_with(stem); })) continue;
+      throw mistake(
+          fmt::format("the column {} says {}, but each stay would take a suite; remove such lines, or remove "
+                      "that column to book them all",
+                      cell_in_words(columns_.header.cells[column]), cell_in_words(record_.cell(column))));
+    }
   }
 
   Row read_row() {
@@ -81,22 +112,21 @@ class Trace::Reader {
     row.line = static_cast<std::uint32_t>(record_.line);
     if (trace_.has_stays_) read_stay(row);
     else read_event(row);
-    row.suite_class = read_name(classes_, *columns_.suite_class, "class");
+    row.suite_class = read_name(classes_, *columns_.suite_class, "class", kMaxClassBytes);
     return row;
   }
 
-  std::uint32_t read_name(NameTable& names, std::size_t column, std::string_view noun) const {
+  std::uint32_t read_name(NameTable& names, std::size_t column, std::string_view noun, std::size_t max_bytes) const {
     const std::string& name = record_.cells[column];
-    if (!booking::is_name(name)) {
-      throw mistake(fmt::format("the {} must be a name of 1 to 64 bytes without control characters, but is {}", noun,
-                                cell_in_words(name)));
+    if (!booking::is_name(name) || name.size() > max_bytes) {
+      throw mistake(fmt::format("the {} must be a name of 1 to {} bytes without control characters, but is {}", noun,
+                                max_bytes, cell_in_words(name)));
     }
     if (booking::is_dot_segment(name)) throw mistake(booking::kDotNameRefusal);  // `replay` would open it
     return names.add(name, record_.line);
   }
 
   Action read_action() const {
-    static constexpr std::string_view kActions[] = {"reserve", "confirm", "cancel"};  // as Action
     const std::string& given = record_.cells[*columns_.action];
     const auto* found = std::ranges::find(kActions, given);
     if (found == std::end(kActions)) found = std::ranges::find(kActions, folded(given));
@@ -111,13 +141,14 @@ class Trace::Reader {
       throw mistake("the booking must be 1 to 64 characters of A-Za-z0-9._-, but is " + cell_in_words(id));
     row.action = read_action();
     if (row.action == Action::reserve && booking::is_dot_segment(id)) throw mistake(booking::kDotNameRefusal);
-    row.voyage = read_name(voyages_, *columns_.voyage, "voyage");
+    row.voyage = read_name(voyages_, *columns_.voyage, "voyage", booking::kMaxNameBytes);
     row.id = static_cast<std::uint32_t>(trace_.ids_.size());
     row.id_bytes = static_cast<std::uint8_t>(id.size());
     trace_.ids_ += id;
   }
 
   void read_stay(Row& row) {
+    expect_not_cancelled();
     row.id = static_cast<std::uint32_t>(trace_.size() + 1);
     row.voyage = dates_.add_day(record_.cells[*columns_.arrival], "arrival", record_.line);
     if (columns_.departure) {
@@ -164,6 +195,7 @@ class Trace::Reader {
   Trace& trace_;
   CsvReader& file_;
   const TraceColumns columns_;
+  std::vector<std::size_t> status_columns_;
   CsvRecord record_;
   DateTable dates_{file_};
   NameTable voyages_{file_, "voyage"}, classes_{file_, "class"};
@@ -175,24 +207,57 @@ Trace::Trace(CsvReader file, const TraceOptions& options) : stay_id_prefix_(opti
   sort_by_time(file.name());
 }
 
+// A file whose dates ascend is taken as its author wrote it, so a doubt about its ties is only a warning. If we have
+// chosen their order, the doubt is a refusal.
 void Trace::sort_by_time(const std::string& file) {
-  if (std::ranges::is_sorted(rows_, {}, &Row::time)) return;
-  if (std::ranges::is_sorted(rows_, std::ranges::greater(), &Row::time)) std::ranges::reverse(rows_);
-  else std::ranges::stable_sort(rows_, {}, &Row::time);
-  if (!has_stays_) doubt_about_order_ = find_doubt_about_order(file);
+  const bool descends = std::ranges::is_sorted(rows_, std::ranges::greater(), &Row::time);
+  const bool ascends = std::ranges::is_sorted(rows_, {}, &Row::time);
+  if (!ascends && descends) std::ranges::reverse(rows_);
+  else if (!ascends) std::ranges::stable_sort(rows_, {}, &Row::time);
+  if (has_stays_) return;
+
+  doubt_about_order_ = find_doubt_about_order(file);
+  if (doubt_about_order_.empty() || (ascends && !descends)) return;
+  if (ascends) {
+    // One date shows no direction. If the file is in doubt backwards too, it simply has lines that fail.
+    std::ranges::reverse(rows_);
+    const bool is_sound_backwards = find_doubt_about_order(file).empty();
+    std::ranges::reverse(rows_);
+    if (!is_sound_backwards) return;
+  }
+  throw UserError(printable(doubt_about_order_));
 }
 
-// A spreadsheet that sorts the newest first keeps the order within a day, whereas an export reverses that too.
+// A spreadsheet that sorts the newest first keeps the order within a day, whereas an export reverses that too. The sign
+// of a wrong order is a line that must fail, but would succeed after a later line of the same date.
 std::string Trace::find_doubt_about_order(const std::string& file) const {
-  std::unordered_map<std::string_view, const Row*> first_rows;  // by booking
+  static constexpr std::string_view kVerbs[] = {"reserves", "confirms", "cancels"};  // as Action
+  const auto is_tie = [&](const Row* earlier, const Row& row) {
+    // A date without a time is at midnight, but may mean any time of its day.
+    return earlier != nullptr && (earlier->time == row.time || earlier->time == days_[row.day].time_since_epoch());
+  };
+  struct History {
+    const Row* last_change = nullptr;  // it has reserved or cancelled the booking
+    const Row* failed = nullptr;       // since then
+  };
+  std::unordered_map<std::string_view, History> bookings;
   for (const Row& row : rows_) {
-    const Row& first = *first_rows.try_emplace(id_in(row), &row).first->second;
-    if (row.action != Action::reserve || first.action == Action::reserve || days_[first.day] != days_[row.day])
+    auto& [last_change, failed] = bookings[id_in(row)];
+    const bool exists = last_change != nullptr && last_change->action == Action::reserve;
+    if (exists == (row.action == Action::reserve)) {
+      if (!is_tie(last_change, row)) failed = &row;
       continue;
-    return fmt::format(
-        "{}:{}: in the order of the dates, this line {} booking {} before line {} reserves it on the "
-        "same day; if that is wrong, begin the file with its oldest line",
-        file, first.line, first.action == Action::cancel ? "cancels" : "confirms", id_in(row), row.line);
+    }
+    if (row.action == Action::confirm) continue;
+    if (is_tie(failed, row)) {
+      return fmt::format(
+          "{}:{}: in the order of the dates, this line {} booking {} before line {} {} it on the same day, so the "
+          "order of that day is in doubt; put the oldest line first, also within each day, or give each line its time",
+          file, failed->line, kVerbs[std::to_underlying(failed->action)], id_in(row), row.line,
+          kVerbs[std::to_underlying(row.action)]);
+    }
+    last_change = &row;
+    failed = nullptr;
   }
   return "";
 }

@@ -103,6 +103,9 @@ BOOST_AUTO_TEST_CASE(each_form_of_a_stay_gives_the_same_command) {
   const std::pair<std::string, std::vector<std::string>> kForms[] = {
       {kStays + "2030-01-01,2030-03-31,2.0,A", {}},
       {"booked;arrival;nights;class\n01.01.2030 11:02;31.03.2030;2,0;A", {}},
+      {"2030-01-31,Hotel Adler,Bookings,Page 1\n" + kStays + "2030-01-01,31-Mar-30,2,A\nTotal Result,,1,", {}},
+      {"booked;arrival;nights;class;Status\n2030-01-01;2030-03-31;2;A;Checked in\nGesamtergebnis;;1;", {}},
+      {"booked,arrival,nights,class,note\n2030-01-01,2030-03-31,2,A,\"Ada\n1 Main St, Flat 2, Leeds, LS1, UK\"", {}},
       {kStays + "2030-01-01,2030-03-31T23:30:00-05:00,2,A", {}},
       {"booked,arrival,departure,class\n1/1/2030,3/31/2030 3:00 PM,4/2/2030 10:00 AM,A", {}},
       {"booked,arrival,nights,departure,class\n2030-01-01,2030-03-31,2,Hamburg,A", {}},
@@ -129,14 +132,25 @@ BOOST_AUTO_TEST_CASE(a_stay_keeps_its_number_when_the_lines_are_sorted) {
   BOOST_TEST(events.at(0).voyages.at(0) == "2030-03-02");
 }
 
-BOOST_AUTO_TEST_CASE(an_order_that_puts_a_confirmation_before_its_reservation_is_doubted) {
-  const std::string later = "2030-01-02,reserve,V,C,b\n", reserve = "2030-01-01,reserve,V,C,a\n",
-                    confirm = "2030-01-01,confirm,V,C,a\n";
-  BOOST_TEST(trace_of(kHeader + later + reserve + confirm)
-                 .doubt_about_order()
-                 .starts_with("trace.csv:4: in the order of the dates, this line confirms booking a before line 3"));
-  BOOST_TEST(trace_of(kHeader + later + confirm + reserve).doubt_about_order().empty());
-  BOOST_TEST(trace_of(kHeader + confirm + reserve + later).doubt_about_order().empty());
+BOOST_AUTO_TEST_CASE(ties_in_a_doubtful_order_are_refused_unless_the_dates_ascend) {
+  const std::string earlier = "2029-12-31,reserve,V,C,a\n", later = "2030-01-02,reserve,V,C,b\n",
+                    reserve = "2030-01-01,reserve,V,C,a\n", confirm = "2030-01-01,confirm,V,C,a\n",
+                    cancel = "2030-01-01,cancel,V,C,a\n";
+  const std::pair<std::string, std::string> kRefusals[] = {
+      {later + reserve + confirm, ":4: in the order of the dates, this line confirms booking a before line 3 reserves"},
+      {cancel + reserve, ":2: in the order of the dates, this line cancels booking a before line 3 reserves"},
+      {cancel + reserve + earlier,
+       ":3: in the order of the dates, this line reserves booking a before line 2 cancels"}};
+  for (const auto& [lines, what] : kRefusals) BOOST_TEST(fault_of(kHeader + lines).starts_with(what), lines);
+
+  const std::string ascending = confirm + reserve + later;
+  BOOST_TEST(trace_of(kHeader + ascending).doubt_about_order().contains("confirms booking a before line 3"));
+  const std::string fails_both_ways = confirm + reserve + "2030-01-01,reserve,V,C,b\n2030-01-01,confirm,V,C,b\n";
+  BOOST_TEST(trace_of(kHeader + fails_both_ways).doubt_about_order().contains("confirms booking a before line 3"));
+  const std::string kSound[] = {later + confirm + reserve, reserve + cancel + earlier, reserve + reserve + cancel,
+                                reserve + cancel + reserve,
+                                "2030-01-01 9:00,cancel,V,C,a\n2030-01-01 9:01,reserve,V,C,a\n"};
+  for (const std::string& lines : kSound) BOOST_TEST(trace_of(kHeader + lines).doubt_about_order().empty(), lines);
 }
 
 BOOST_AUTO_TEST_CASE(names_that_differ_only_in_spelling_are_refused_with_both_lines) {
@@ -191,6 +205,13 @@ const Fault kFaults[] = {
     {"four fields", kHeader + kGood + "2026-01-02,reserve,V1,7\n", ":3: this line has 4 fields, but the header has 5"},
     {"six fields", kHeader + "\n" + "2026-01-02,reserve,V1,C,7,8\n", ":3: this line has 6 fields"},
     {"an open quote", kHeader + kGood + "2026-01-02,reserve,\"V1,C,7\n" + kGood, ":3: a quote opens in this line"},
+    {"ditto marks", "date,action,voyage,class,booking,note\n2030-01-30,reserve,V,A,2,\"\n2030-01-31,reserve,V,A,3,\"",
+     ":2: a quote opens in this line, and makes line 3 part of its cell"},
+    {"inches", "booked,arrival,nights,class,note\n2030-01-01,2030-02-01,1,A,\"VIP\n2030-01-01,2030-02-01,1,A,TV 55\"\n",
+     ":2: a quote opens in this line, and makes line 3 part of its cell"},
+    {"a cancelled stay", "booked,arrival,nights,class,Status\n2030-01-01,2030-02-01,1,A,Cancelled\n",
+     ":2: the column 'Status' says 'Cancelled'"},
+    {"a year that may be first", kStays + "2030-01-01,30-Mar-01,1,A\n", ":2: '30-Mar-01' is ambiguous: day and year"},
     {"no id", kHeader + "2026-01-02,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
     {"an id with a blank", kHeader + kGood + kGood + "2026-01-02,reserve,V1,C,7 7\n", ":4: the booking must be"},
     {"an id that is too long", kHeader + "2026-01-02,reserve,V1,C," + std::string(65, '7') + "\n",
@@ -207,8 +228,8 @@ const Fault kFaults[] = {
     {"no action", kHeader + "2026-01-02,,V1,C,7\n", ":2: the action must be"},
     {"no voyage", kHeader + "2026-01-02,reserve,,C,7\n", ":2: the voyage must be a name"},
     {"no class", kHeader + "2026-01-02,cancel,V1,,7\n", ":2: the class must be a name"},
-    {"a class that is too long", kHeader + "2026-01-02,reserve,V1," + std::string(65, 'c') + ",7\n",
-     ":2: the class must be"},
+    {"a class that is too long", kHeader + "2026-01-02,reserve,V1," + std::string(63, 'c') + ",7\n",
+     ":2: the class must be a name of 1 to 62 bytes"},
     {"a voyage that is not UTF-8", kHeader + "2026-01-02,reserve,V\xff,C,7\n",
      ":2: the file is not in the encoding UTF-8"},
     {"a line break in quotes", kHeader + "2026-01-02,reserve,\"V\n1\",C,7\n", ":2: the voyage must be"},
