@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <vector>
 
 #include "booking/limits.hpp"
 #include "breakwater/booking.hpp"
@@ -15,19 +16,33 @@
 namespace breakwater {
 
 namespace {
+
 constexpr const char* kOtherClasses = "default";
+
+// Splits at each comma but "\,", which is part of a name.
+std::vector<std::string> capacity_items(std::string_view text) {
+  std::vector<std::string> items(1);
+  for (const char c : text) {
+    if (c != ',') items.back() += c;
+    else if (items.back().ends_with('\\')) items.back().back() = c;
+    else items.emplace_back();
+  }
+  return items;
+}
+
 }  // namespace
 
 Capacities::Capacities(std::string_view text) {
-  for (const auto part : std::views::split(text, ',')) {
-    const std::string_view item = trimmed(std::string_view(part));
+  for (const std::string& part : capacity_items(text)) {
+    const std::string_view item = trimmed(part);
     if (item.empty()) continue;
     const std::size_t equals = item.rfind('=');
     const std::string_view digits = equals == std::string_view::npos ? "" : trimmed(item.substr(equals + 1));
     const std::uint64_t suites = whole_number(digits).value_or(0);
     if (equals == 0 || suites == 0 || suites > booking::kMaxSuitesPerClass) {
       throw UserError(
-          fmt::format("--capacity: '{}' is not CLASS=N with N from 1 to {}", item, booking::kMaxSuitesPerClass));
+          fmt::format("--capacity: '{}' is not CLASS=N with N from 1 to {}{}", item, booking::kMaxSuitesPerClass,
+                      equals == std::string_view::npos ? "; if a comma is part of a name, write it as '\\,'" : ""));
     }
     const std::string_view name = trimmed(item.substr(0, equals));
     if (!suites_.emplace(name, static_cast<std::uint32_t>(suites)).second)
@@ -46,6 +61,13 @@ void Capacities::expect_only(const std::deque<std::string>& classes) const {
                                                                 fmt::join(classes | std::views::take(kMaxShown), ", "),
                                                             classes.size() > kMaxShown ? ", ..." : "");
     throw UserError(fmt::format("--capacity: the file has no class '{}'; {}", name, fix));
+  }
+  for (const std::string& name : classes) {
+    const std::string last_suite = fmt::format("{}-{}", name, of(name));
+    if (last_suite.size() <= booking::kMaxNameBytes) continue;
+    throw UserError(
+        fmt::format("the class '{}' is too long: its suite {} has {} bytes, but the limit is {}; shorten it", name,
+                    last_suite, last_suite.size(), booking::kMaxNameBytes));
   }
 }
 

@@ -54,8 +54,14 @@ class Replays(ClusterTest):
             ("deluxe=2", "no class 'deluxe'; write it as the file does: 'Deluxe'"),
             ("Deluxe=2,Inside=1", "no class 'Inside'; leave it out, or choose from default, Deluxe"),
             ("Deluxe=2,Deluxe=3", "names 'Deluxe' twice"),
+            (r"Suite\, sea view=2", "no class 'Suite, sea view'"),
+            ("Suite, sea view=2", r"write it as '\,'"),
         ):
             expect_refusal(self.cluster.run("replay", self.trace, "--capacity", capacity, expect=None), words)
+
+    def test_a_class_must_leave_room_for_the_numbers_of_its_suites(self):
+        self.trace.write_text(HEADER + f"2030-01-01,reserve,V,{'c' * 62},1\n")
+        expect_refusal(self.cluster.run("replay", self.trace, expect=None), "-10 has 65 bytes, but the limit is 64")
 
     def test_the_stays_of_each_replay_get_ids_of_their_own(self):
         self.cluster.start()
