@@ -116,7 +116,7 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
     if (!std::filesystem::is_regular_file(host, unknown)) continue;
     throw UserError(
         fmt::format("--hosts {0}: that is a file, but this option takes the hosts themselves; for a host of that name, "
-                    "add its port, and for a list, write: --hosts $(cat {1})",
+                    "add its port, and for a list, write: --hosts $(tr -d '\\r' <{1})",
                     host, shell_word(host)));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {

@@ -13,6 +13,7 @@
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/old_copy.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "store/files/input_file.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/store_guard.hpp"
@@ -106,7 +107,7 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
 void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file, bool votes) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
   const std::filesystem::path former_dir = path_for_former_store(data_dir);
-  const std::string remedy = fmt::format("; put it aside: mv {} {}", shell_word(directory), shell_word(former_dir));
+  const std::string remedy = fmt::format("; put it aside: mv {} {}", shell_path(directory), shell_path(former_dir));
   // Forget the old store's write failure, unless the directory or a link exists: it may be a disk that is not mounted.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
   const auto opened = or_throw(open_checked(directory, remedy));

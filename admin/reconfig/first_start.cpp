@@ -12,6 +12,7 @@
 #include "node/host_waiter.hpp"
 #include "node/monitoring/log.hpp"
 #include "sdk/config/key_files.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/lmdb/blank_store.hpp"
@@ -102,7 +103,7 @@ struct FirstStart {
     const Member given = parse_address(id, options.host, "--host");
     if (given.host == member->host && (given.replica_port == 0 || given.replica_port == member->replica_port)) return;
     const std::string request =
-        fmt::format("group request {} --id {} --host {} --lost", shell_word(data_dir.string() + ".request"), id.value,
+        fmt::format("group request {} --id {} --host {} --lost", shell_path(data_dir.string() + ".request"), id.value,
                     shell_word(options.host));
     log.warn(
         "--host or BREAKWATER_HOST says {}, which is not used: the group has this replica at {}, port {}. If the group "

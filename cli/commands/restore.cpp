@@ -10,6 +10,7 @@
 #include "cli/output/group_output.hpp"
 #include "core/text/printable.hpp"
 #include "node/os/clocks.hpp"
+#include "sdk/config/shell_path.hpp"
 
 namespace breakwater::cli {
 
@@ -29,7 +30,7 @@ struct RestoreArguments {
             risks_double_execution,           abandons_successor};
   }
   std::string command(const ClusterDir& old, std::string step, const std::string& options = "") const {
-    for (const std::string& file : files) step += " " + shell_word(file);
+    for (const std::string& file : files) step += " " + shell_path(file);
     if (trusts_state) step += " --trust-state";
     if (risks_double_execution) step += " --risk-double-execution";
     if (abandons_successor) step += fmt::format(" {}", kAbandonSuccessor);

@@ -5,7 +5,7 @@
 #include "cli/lab/simulator_options.hpp"
 #include "lab/pages/lab_site.hpp"
 #include "lab/scenario/file.hpp"
-#include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/shell_path.hpp"
 
 namespace breakwater::cli {
 
@@ -20,7 +20,7 @@ std::optional<scenario::Scenario> read_opening(const std::string& name) {
   scenario::Scenario opening = or_throw(scenario::parse(read_file_or_shipped(name), name, scenario::Target::simulator));
   if (!opening.options.may_change) expect_engine_of_mutant(opening.mutant, opening.options.engine);
   if (scenario::to_toml(opening).size() > gateway::HttpServer::kMaxBodyBytes / 2)
-    throw user_error("{} is too long for the page; make it shorter with: scenario shrink {}", name, shell_word(name));
+    throw user_error("{} is too long for the page; make it shorter with: scenario shrink {}", name, shell_path(name));
   return opening;
 }
 

@@ -18,6 +18,7 @@
 #include "lab/services.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "node/os/scheduling.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_modes.hpp"
 
@@ -302,7 +303,7 @@ CommandResult search_attack(const GlobalOptions& options, const ScenarioArgument
   result.text.add("\nthe search has succeeded: it tried {} candidates, and saved this attack in {}", found.candidates,
                   a.file);
   if (!attack.mutant.empty())
-    result.text.add("see the protocol survive it: breakwater scenario run {} --mutant none", shell_word(a.file));
+    result.text.add("see the protocol survive it: breakwater scenario run {} --mutant none", shell_path(a.file));
   if (attack.mutant.empty()) warn("this attack needs no mutant; please report it as a bug");
   result.exit_code = kDone;  // the search has succeeded, although the group has failed
   return result;

@@ -20,6 +20,7 @@
 #include "lab/trace/step_recorder.hpp"
 #include "node/events/event.hpp"
 #include "node/os/scheduling.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_modes.hpp"
@@ -273,8 +274,8 @@ CommandResult run_one(const GlobalOptions& options, const SimArguments& a, std::
   }
 
   if (!a.save.empty()) {
-    text.add("saved; run it again: breakwater scenario run {}", shell_word(a.save));
-    if (outcome.violation || expected) text.add("make it minimal: breakwater scenario shrink {}", shell_word(a.save));
+    text.add("saved; run it again: breakwater scenario run {}", shell_path(a.save));
+    if (outcome.violation || expected) text.add("make it minimal: breakwater scenario shrink {}", shell_path(a.save));
   }
   if (!a.trace.empty()) text.add("see it in a browser: {} gateway --play {}", a.program, shell_word(a.trace));
   return {json, text, outcome.violation ? kRefused : kDone};

@@ -10,7 +10,7 @@
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
 #include "replica/repair/rebuild.hpp"
-#include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "store/damage/losses.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
@@ -32,7 +32,7 @@ void make_copies_private(const std::filesystem::path& followers) {
   for (const std::filesystem::directory_entry& copy : std::filesystem::directory_iterator(followers, none)) {
     if (!std::filesystem::exists(copy.path() / "lock", none) || make_tree_private(copy)) continue;
     std::cerr << fmt::format("breakwater: other users may read the bookings in {}; as its owner, run: chmod 700 {}\n",
-                             printable(copy.path().string()), shell_word(copy.path()));
+                             printable(copy.path().string()), shell_path(copy.path()));
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <sys/statvfs.h>
 
-#include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "store/files/file_modes.hpp"
 
 namespace breakwater {
@@ -20,7 +20,7 @@ std::optional<std::string> secret_file_fault(const std::filesystem::path& file, 
 
   if ((info.st_mode & (S_IWGRP | S_IRWXO)) == 0 || is_of_fs_group || is_read_only) return std::nullopt;
   if (ignores_file_modes(file.parent_path())) return std::string(kIgnoresFileModes);
-  return "the " + secret + " is open to others; run: chmod 600 " + shell_word(file);
+  return "the " + secret + " is open to others; run: chmod 600 " + shell_path(file);
 }
 
 }  // namespace breakwater

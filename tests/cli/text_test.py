@@ -74,6 +74,15 @@ class Text(ClusterTest):
                 self.assertEqual(self.paste(re.search("run it again: (.*)", said)[1])[1:], ["scenario", "run", name])
                 self.assertEqual(self.paste(re.search("in a browser: (.*)", said)[1])[2:], ["--play", name + "2"])
 
+    def test_a_suggested_path_is_no_option(self):
+        said = self.program("sim", "--seed", 1, "--commands", 1, "--save=-a.toml").stdout
+        self.assertEqual(self.program(*self.paste(re.search("run it again: (.*)", said)[1])[1:]).returncode, 0)
+
+    def test_the_advice_for_a_file_of_hosts_drops_carriage_returns(self):
+        (self.cluster.tmp / "hosts.txt").write_bytes(b"127.0.0.11\r\n127.0.0.12\r\n")
+        said = self.program("init", "--hosts", self.cluster.tmp / "hosts.txt", "--dir", "new").stderr
+        self.assertEqual(self.paste(said.split("write: ")[1]), ["--hosts", "127.0.0.11", "127.0.0.12"])
+
     def test_hosts_are_not_a_file(self):
         (self.cluster.tmp / "hosts.txt").write_text("127.0.0.11\n")
         expect_refusal(

@@ -16,6 +16,7 @@
 #include "lab/scenario/file.hpp"
 #include "node/events/event.hpp"
 #include "node/monitoring/injected_faults.hpp"
+#include "sdk/config/shell_path.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "sdk/config/user_error.hpp"
 
@@ -280,7 +281,7 @@ void save_proofs(const scenario::Scenario& played, const scenario::Verdict& verd
   result.json.update({{"roster", roster}, {"receipts", receipts}});
   if (!receipts.empty()) text.add("check the buyers' receipts, with public keys alone:");
   list_first(text, receipts, kListedReceipts, "file", [&](const std::string& file) {
-    return fmt::format("breakwater receipt verify {} --roster {}", shell_word(file), shell_word(roster));
+    return fmt::format("breakwater receipt verify {} --roster {}", shell_path(file), shell_word(roster));
   });
 
   audit::Report report = verdict.audit;
@@ -289,7 +290,7 @@ void save_proofs(const scenario::Scenario& played, const scenario::Verdict& verd
   for (const EvidenceFile& file : evidence) result.json["evidence"].push_back(file.file.string());
   if (evidence.empty()) return;
   text.add("check who lied:\n  breakwater evidence verify {}/*.bwe --roster {}",
-           shell_word(evidence.front().file.parent_path().string()), shell_word(roster));
+           shell_path(evidence.front().file.parent_path().string()), shell_word(roster));
 }
 
 }  // namespace breakwater::cli
