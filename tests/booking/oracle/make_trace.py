@@ -8,6 +8,8 @@ second cancels, duplicate bookings, and ids reused after a cancel.
 import random
 import sys
 
+FIRST_SECOND = 1_893_456_001  # 2030-01-01T00:00:01Z
+
 
 def main():
     seed, count = int(sys.argv[1]), int(sys.argv[2])
@@ -17,13 +19,14 @@ def main():
     numbers = count // 4 + 2  # few, so that numbers repeat
     usual_request = {b: (rng.choice(voyages), rng.choice(classes)) for b in range(1, numbers)}
     print("date,action,voyage,class,booking")
-    for _ in range(count):
+    for line in range(count):
         booking = rng.randrange(1, numbers)
         action = rng.choices(["reserve", "confirm", "cancel"], weights=[5, 3, 2])[0]
         voyage, suite_class = usual_request[booking]
         if action == "reserve" and rng.random() < 0.1:  # the same number asks for another suite
             voyage, suite_class = rng.choice(voyages), rng.choice(classes)
-        print(f"2030-01-01,{action},{voyage},{suite_class},{booking}")
+        # Each line has a time of its own, because many lines fail, which would put the order of ties in doubt.
+        print(f"{FIRST_SECOND + line},{action},{voyage},{suite_class},{booking}")
 
 
 if __name__ == "__main__":
