@@ -5,6 +5,7 @@ import {
   byTime,
   firstsOf,
   groupsOf,
+  idsOf,
   isDecision,
   isFalse,
   isNull,
@@ -20,11 +21,9 @@ import {
  * @property {string} letter
  * @property {number} slot in which it first appears
  * @property {number} view
- * @property {Party | undefined} proposer
  * @property {boolean} isFalse its proposer reports that it has sent it as a lie
  * @property {Event | undefined} asked the report of its commands
  * @property {Event | undefined} executed the report of their outcomes
- * @property {Party[]} sentTo
  * @property {Party[]} heardBy those that report its proposal's arrival
  * @property {Party[]} decidedBy
  * @property {Party[]} executors those that report these outcomes
@@ -35,8 +34,6 @@ import {
 // The subject of describe_request() and describe_outcome() in node/events/event_fields.cpp.
 const BOOKING = /^(?:Booking )?(\S+) (?:asks for|gets suite|is refused|repeats|does not run)/;
 
-/** @type {(events: Event[], field?: "replica" | "peer" | "author" | "accused") => Party[]} */
-const idsOf = (events, field = "replica") => sortedIds(events.map((event) => event[field]));
 /** @param {Event} proof */
 const isProofOfVotes = ({ kind }) => /^conflicting_(prepares|commits|prepare_commit)$/.test(kind);
 /** @type {(events: Event[]) => number} */
@@ -69,11 +66,9 @@ function batchOf(events) {
     digest: first.digest,
     slot: first.slot,
     view: first.view ?? 0,
-    proposer: proposals[0]?.author,
     isFalse: original.length > 0 && original.every(({ lie }) => lie),
     asked,
     executed: outcomes[0],
-    sentTo: idsOf(sent, "peer"),
     heardBy: idsOf([...proposals.filter(({ type }) => type === "arrived"), ...heard]),
     decidedBy: idsOf(decisions),
     executors: idsOf(outcomes.length > 0 ? outcomes : decisions),

@@ -96,6 +96,8 @@ export const byTime = (one, other) => one.t - other.t || one.n - other.n;
 
 /** @type {<T extends Party>(ids: T[]) => T[]} */
 export const sortedIds = (ids) => [...new Set(ids)].sort((a, b) => Number(a > b) - Number(a < b));
+/** @type {<F extends string = "replica">(items: Record<NoInfer<F>, Party>[], field?: F) => Party[]} */
+export const idsOf = (items, field) => sortedIds(items.map((item) => Reflect.get(item, field ?? "replica")));
 /** @type {<T>(items: T[], keyOf: (item: T) => unknown) => T[][]} */
 export const groupsOf = (items, keyOf) => [...Map.groupBy(items, (item) => String(keyOf(item))).values()];
 /** @type {<T>(items: T[], keyOf: (item: T) => unknown) => T[]} */

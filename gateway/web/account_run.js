@@ -1,6 +1,6 @@
 // The account of one topic in a run of a scenario. Such a run has all events, the buyers' answers and an audit, so it
 // can tell what each replica holds at any time, and why it gets no further.
-/** @import { Conflict, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
+/** @import { Command, Conflict, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
 /** @import { Copy, Mark } from "dashboard/account_messages.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
 import {
@@ -29,6 +29,9 @@ export const forksOf = ({ verdict, byzantine }) =>
       .filter(([, ids]) => ids.length > 0);
     return sides.length > 1 ? [{ ...conflict, stores: Object.fromEntries(sides) }] : [];
   });
+
+/** @type {(run: Run) => Command[]} */
+export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
 
 /**
  * The first of each new-view that a primary has sent in the run.

@@ -2,7 +2,7 @@
 // A live group reports only some slots, so this says nothing that a slot between them could have undone.
 /** @import { Event, Party } from "dashboard/account_events.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
-import { groupsOf, sortedIds } from "dashboard/account_events.js";
+import { groupsOf, idsOf } from "dashboard/account_events.js";
 import { keyOf } from "dashboard/message_log.js";
 
 /**
@@ -26,8 +26,6 @@ const suiteOf = ({ voyage, suite }) => `${voyage} ${suite}`;
 
 /** @type {(log: MessageLog, slot: number) => Event[]} */
 const executionsOf = (log, slot) => log.eventsOf(keyOf(slot, 0)).filter(({ type }) => type === "executed");
-/** @param {{replica: Party}[]} events */
-const replicasOf = (events) => sortedIds(events.map(({ replica }) => replica));
 
 export class Sales {
   /** @type {Map<number, Booked[]>} by slot */
@@ -70,11 +68,11 @@ export class Sales {
     const sales = this.#firstDoubleSale(slots.filter((slot) => slot >= forked[0]));
     if (!sales) {
       const byDigest = groupsOf(executionsOf(log, forked[0]), ({ digest }) => digest);
-      const sides = byDigest.map((same) => ({ replicas: replicasOf(same) }));
+      const sides = byDigest.map((same) => ({ replicas: idsOf(same) }));
       return sides.length > 1 ? this.#forkOf(forked[0], sides) : undefined;
     }
     const sides = groupsOf(sales, ({ booking }) => booking)
-      .map((same) => ({ replicas: replicasOf(same), sale: same[0] }))
+      .map((same) => ({ replicas: idsOf(same), sale: same[0] }))
       .sort((a, b) => a.sale.slot - b.sale.slot || a.sale.booking.localeCompare(b.sale.booking));
     const cause = forked.findLast((slot) => slot <= sides[0].sale.slot) ?? forked[0];
     return this.#forkOf(cause, sides);

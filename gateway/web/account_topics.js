@@ -3,7 +3,7 @@
 /** @import { Conflict, Group, Run, Topic } from "dashboard/account_events.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
 import { firstsOf } from "dashboard/account_events.js";
-import { number } from "dashboard/dom.js";
+import { capital, number } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 
 /**
@@ -46,24 +46,26 @@ function interestOf(topic, facts, { log, group, isBroken, conflicts, differences
   return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];
 }
 
+/** @type {(group: Group, view: number) => string} */
+export function nameOfChange(group, view) {
+  const { viewWord, electsLeader } = engineOf(group);
+  return `${electsLeader ? "election for" : "change to"} ${viewWord} ${view}`;
+}
+
 /**
  * The topics in the order in which they begin.
  * @param {Context} context
  * @returns {Choice[]}
  */
 export function choicesOf(context) {
-  const { log, group, witnesses, wholeRun } = context,
-    { viewWord, electsLeader } = engineOf(group);
+  const { log, group, witnesses, wholeRun } = context;
   const choices = [...log.topics.values()]
     .map((topic) => ({ topic, facts: log.factsOf(topic.key) }))
     .filter(({ facts }) => facts.reporters >= witnesses)
     .sort((a, b) => a.facts.begun - b.facts.begun)
     .map(({ topic, facts }) => {
       const [rank, words] = interestOf(topic, facts, context);
-      const name =
-        topic.slot > 0
-          ? `Slot ${number(topic.slot)}`
-          : `${electsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
+      const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : capital(nameOfChange(group, topic.view));
       // A later view may lie about an old slot.
       const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun;
       return { topic, rank, since, label: words ? `${name}: ${words}` : name };

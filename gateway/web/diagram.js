@@ -1,6 +1,7 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
 
 import { carriedDigest, isClient, isFalse, isNull, PREPARATIONS } from "dashboard/account_events.js";
+import { nameOfChange } from "dashboard/account_topics.js";
 import { diagramOf } from "dashboard/diagram_rows.js";
 import { capital, counted, listed, number, replicas, sentence, shortened, svg, uncapital } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
@@ -242,7 +243,7 @@ class Drawing {
     this.y += 14;
   }
   changeTitle(view) {
-    return `The ${this.engine.electsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`;
+    return `The ${nameOfChange(this.group, view)}`;
   }
 
   lanes() {

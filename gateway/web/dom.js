@@ -39,7 +39,6 @@ export function show(parent, ...children) {
 
 export const primaryOf = ({ members, first }, view) =>
   members[(members.indexOf(first) + Number(view)) % members.length];
-export const colourOf = (replica, isConvicted) => `--own: var(${isConvicted ? "--bad" : `--r${replica % 7}`})`;
 export const number = (value) => Math.round(value).toLocaleString("en");
 export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;
 export const listed = (items) => new Intl.ListFormat("en-GB").format(items.map(String));

@@ -27,7 +27,6 @@ const FREE_PLAY = {
 const player = new Player();
 let shown = null, // a State of lab_history.js
   wanted = null, // the same, or the one that the server still plays
-  exercise = null, // of `shown`
   contexts = [], // of its run, and perhaps of the control
   runs = [], // for the same: the replay and the facts of the topic that is shown
   goals = [],
@@ -41,7 +40,8 @@ function chooseTopic(key) {
       ? `Your run: ${protocolOf(run)}${run.mutant ? ", one rule removed" : ""}`
       : `The same moves: ${protocolOf(run)}, all rules`;
   runs = runsOf(contexts, key).map((run, at) => ({ ...run, title: titleOf(run, at) }));
-  const [{ choices, replay }] = runs;
+  const [{ choices, replay }] = runs,
+    { exercise } = shown;
   show(
     byId("topic"),
     choices.map(({ topic, label }) => html("option", { value: topic.key }, label)),
@@ -58,7 +58,7 @@ function drawPanes(t) {
       file: latestOf(shown).file,
       replay,
       types: messages[replay.group.engine] ?? {},
-      maxLiars: exercise.lesson?.liars ?? Infinity,
+      maxLiars: shown.exercise.lesson?.liars ?? Infinity,
     };
   const open = (opener, content) => {
     if (player.timer) player.move(0);
@@ -75,6 +75,7 @@ function drawPanes(t) {
 // The moment that decides a run: the harm of its attack, or else the messages that its lesson is about.
 function decidingMoment() {
   const [{ replay, facts }] = runs,
+    { exercise } = shown,
     isStart = exercise.lesson && latestOf(shown).file === exercise.start;
   const asked = replay.copies.find(({ message }) => message.kind === exercise.lesson?.moment);
   const isOnlyFooled = replay.run.verdict.told_twice.length > 0 && !facts.some(({ kind }) => kind === "fork");
@@ -99,10 +100,10 @@ function drawChooser() {
       attacks.map((one) => optionOf(one)),
     ),
   );
-  byId("exercise").value = exercise?.name;
+  byId("exercise").value = shown?.exercise.name;
 }
 
-function drawExercise() {
+function drawExercise(exercise) {
   const textOf = ({ lesson: { question, goals: names, hints, why, rule } }) =>
     [question, ...names.map(textOfGoal), ...hints, why, rule].join(" ");
   byId("hints").replaceChildren(exercise.lesson ? hintsOf(exercise.lesson, borrow) : "");
@@ -112,6 +113,7 @@ function drawExercise() {
 
 function drawSidebar() {
   const [own] = runs,
+    { exercise } = shown,
     { file, isOwn } = latestOf(shown),
     hasWon = goals.some(({ missing }) => !missing);
   const next = lessons[lessons.indexOf(exercise) + 1] ?? FREE_PLAY;
@@ -158,10 +160,11 @@ async function simulate(file) {
 
 // Stays at the time `t`. A new exercise, or an unsafe run that meets a new goal, jumps to its deciding moment.
 function present(answer, state, { t, isVisit }) {
-  const isNew = state.exercise !== exercise,
+  const { exercise } = state,
+    isNew = exercise !== shown?.exercise,
     before = goals,
     hadFocus = document.activeElement.closest("main") !== null;
-  [shown, exercise] = [state, state.exercise];
+  shown = state;
   // The events call a file's rules by their name in the file.
   contexts = contextsOf(
     answer.report.runs,
@@ -177,7 +180,7 @@ function present(answer, state, { t, isVisit }) {
   const meetsMore = !isNew && goals.some(({ missing }, at) => !missing && before[at].missing);
   closeMenu();
   const focused = JSON.stringify(document.activeElement.dataset);
-  if (isNew) drawExercise();
+  if (isNew) drawExercise(exercise);
   drawPanes(isOtherRun || t === null || (meetsMore && !runs[0].run.verdict.safe) ? decidingMoment() : t);
   drawSidebar();
   if (isNew || meetsMore) for (const part of [byId("side"), window]) part.scrollTo(0, 0);
@@ -269,13 +272,13 @@ async function copyLink() {
 }
 
 function showFile() {
-  show(byId("command"), `breakwater scenario run ${exercise.name}.toml --live`);
+  show(byId("command"), `breakwater scenario run ${shown.exercise.name}.toml --live`);
   byId("file-dialog").showModal();
 }
 
 // --- the controls
 
-const on = (id, type, act) => byId(id).addEventListener(type, ({ target }) => exercise && act(target.value));
+const on = (id, type, act) => byId(id).addEventListener(type, ({ target }) => shown && act(target.value));
 on("exercise", "change", (name) => begin(exerciseNamed(name)));
 on("topic", "change", (key) => {
   chooseTopic(key);
@@ -283,7 +286,7 @@ on("topic", "change", (key) => {
 });
 on("mutant", "change", (name) => move(withKey(latestOf(shown).file, "mutant", name)));
 on("undo", "click", undo);
-on("again", "click", () => play(withVersion(shown, { file: exercise.start, isOwn: true }), { t: null }));
+on("again", "click", () => play(withVersion(shown, { file: shown.exercise.start, isOwn: true }), { t: null }));
 on("reset", "click", () => byId("reset-dialog").showModal());
 on("confirm-reset", "click", () => {
   resetProgress();
@@ -293,7 +296,7 @@ on("link", "click", copyLink);
 on("show-diagram", "click", showDiagrams);
 on("show-file", "click", showFile);
 on("save-file", "click", () =>
-  download(`${exercise.name}.toml`, new Blob([latestOf(shown).file], { type: "application/toml" })),
+  download(`${shown.exercise.name}.toml`, new Blob([latestOf(shown).file], { type: "application/toml" })),
 );
 for (const close of document.querySelectorAll("dialog .close"))
   close.addEventListener("click", () => close.closest("dialog").close());

@@ -1,6 +1,6 @@
 // Puts the account of a run (gateway/web/account_run.js) into sentences. Each belongs to one frame of a Replay, and is
 // true of what that frame shows.
-import { firstsOf, groupsOf, isClient, isDecision, isFalse, isNull, sortedIds } from "dashboard/account_events.js";
+import { firstsOf, groupsOf, idsOf, isClient, isDecision, isFalse, isNull } from "dashboard/account_events.js";
 import { choicesOf, mostInteresting } from "dashboard/account_topics.js";
 import { capital, listed, number, replicas, sentence } from "dashboard/dom.js";
 import { Replay } from "dashboard/lab_replay.js";
@@ -10,7 +10,6 @@ const NO_MESSAGES = { key: "run", slot: 0, slots: [], parts: [] };
 // With these reasons, a replica refuses a lie. The others only say that a message came at the wrong time.
 const REFUSED_LIES = /^(bad_|equivocation|contradicts_vote|conflicts_with_committed|digest_mismatch|not_primary)/;
 
-const idsOf = (items, field) => sortedIds(items.map((item) => item[field]));
 const verb = ({ length }, one, several = one.slice(0, -1)) => (length === 1 ? one : several);
 const named = (replay, ids) => (isClient(ids[0]) ? listed(ids.map((id) => replay.nameOf(id))) : replicas(ids));
 const correct = (replay, ids) => ids.filter((id) => !replay.isLiar(id));

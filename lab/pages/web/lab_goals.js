@@ -1,12 +1,11 @@
 // The goals that a lesson can set (kGoals in lab/scenario/file.cpp), judged by the account of a run.
 import { isProposal } from "dashboard/account_events.js";
-import { carriesOver, forksOf, newViewsOf } from "dashboard/account_run.js";
+import { buyersOf, carriesOver, forksOf, newViewsOf } from "dashboard/account_run.js";
 import { listed, replicas } from "dashboard/dom.js";
 import { quoted } from "dashboard/lab_account.js";
 import { withoutMoves } from "dashboard/lab_moves.js";
 import { keyOf } from "dashboard/message_log.js";
 
-export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
 export const told = ({ booking, answer, to_ms: ms }) =>
   `${booking} ${ms === null ? "gets no answer" : `hears ${quoted(answer)}`}`;
 const unanswered = (run) => buyersOf(run).filter(({ to_ms: ms }) => ms === null);

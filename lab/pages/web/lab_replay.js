@@ -1,7 +1,7 @@
 // Cuts the account of one topic into frames. A frame has the messages that are sent in one millisecond, and the steps
 // that happen in it. All times `t` are those of the run's events.
 import { isDecision, sortedIds } from "dashboard/account_events.js";
-import { Account } from "dashboard/account_run.js";
+import { Account, buyersOf } from "dashboard/account_run.js";
 import { layOut } from "dashboard/diagram_rows.js";
 import { number } from "dashboard/dom.js";
 
@@ -20,7 +20,7 @@ export class Replay extends Account {
     super(context, { ...topic, lettersOf: beside?.batches });
     const { run, log } = context,
       { rows, clients, batches } = layOut(this.messages, log, topic);
-    const buyers = run.has_load ? [] : run.commands.filter(({ booking }) => booking).map(({ client }) => client);
+    const buyers = run.has_load ? [] : buyersOf(run).map(({ client }) => client);
     this.context = context;
     this.drawnBatches = [...batches.values()];
     this.clients = [...new Set([...buyers, ...clients])];

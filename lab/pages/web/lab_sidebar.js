@@ -1,7 +1,8 @@
 // The sidebar of the lab's page: the lesson, its goals, the outcome of the run, and the user's moves.
+import { buyersOf } from "dashboard/account_run.js";
 import { button, capital, counted, html, listed, sentence } from "dashboard/dom.js";
 import { obstacleOf } from "dashboard/lab_account.js";
-import { buyersOf, textOfGoal, told } from "dashboard/lab_goals.js";
+import { textOfGoal, told } from "dashboard/lab_goals.js";
 import { tablesNamed, without, withoutLiar } from "dashboard/lab_moves.js";
 import { hasStar } from "dashboard/lab_progress.js";
 import { headlineOf } from "dashboard/runs.js";

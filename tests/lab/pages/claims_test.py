@@ -99,8 +99,7 @@ class Claims(unittest.TestCase):
     @full_tier
     def test_each_single_move(self):
         """Under load, these are the moves in the slot or view change at which the attack opens."""
-        draw = random.Random(SEED)
-        for exercise in self.exercises if IS_FULL_TIER else draw.sample(self.exercises, 1):
+        for exercise in self.exercises:
             offer = self.task("offered", exercise)
             files = offer["files"]
             self.assertGreater(len(files), 10, exercise)
