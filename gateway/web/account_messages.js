@@ -196,7 +196,9 @@ function basisOf(mark, copies, group) {
     return enough(answers.length > 0 ? [replica, ...holders] : []);
   }
 
-  const isByPrepares = kind === "prepared" || !copies.some(({ message }) => message.kind === "commit"), // a mutant
+  // The mutant "no-commit" sends no commits, and decides a batch as soon as it has the prepares.
+  const hasCommitPhase = copies.some(({ message }) => message.kind === "commit"),
+    isByPrepares = kind === "prepared" || !hasCommitPhase,
     votes = enough(isByPrepares ? [primaryOf(group, view), ...votersOf("prepare")] : votersOf("commit"));
   const certificate = held.find((one) => one.kind === "decided-slot" && one.type !== "sent" && isSame(one, mark));
   const isLearned = kind === "committed" && votes.voters.length < group.quorum && certificate;

@@ -2,9 +2,10 @@
 import { factsOf } from "dashboard/account.js";
 import { isClient } from "dashboard/account_events.js";
 
-const MAX_LIVE_TOPICS = 150,
-  MAX_LIVE_EVENTS = 500,
-  MAX_NOTES = 500; // for each replica; for each replica and topic; in all
+// What a live page keeps. A recording keeps everything.
+const MAX_LIVE_TOPICS = 150; // for each replica
+const MAX_LIVE_EVENTS = 500; // for each replica in one topic
+const MAX_NOTES = 500; // of the whole group, and as many outages
 const ABOUT_TOPIC = [
   "sent",
   "lost",
