@@ -49,6 +49,7 @@ export class Sales {
     }
     known.push(event);
     this.#booked.set(event.slot, known);
+    this.#cached = undefined; // a booking does not raise the log's version
   }
 
   /** The first double sale, or else the first slot that was decided twice. It believes each replica's own reports. */
