@@ -71,7 +71,7 @@ function batchOf(events) {
     executed: outcomes[0],
     heardBy: idsOf([...proposals.filter(({ type }) => type === "arrived"), ...heard]),
     decidedBy: idsOf(decisions),
-    executors: idsOf(outcomes.length > 0 ? outcomes : decisions),
+    executors: idsOf(outcomes),
     falseVoters: isInvented ? idsOf(events.filter(({ lie }) => isFalse(lie))) : [],
   };
 }

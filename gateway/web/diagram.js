@@ -203,7 +203,8 @@ class Drawing {
     const mutant = this.run?.mutant ? ` Here ${this.run.mutant.summary}.` : "";
     this.add(this.lines(`${setting}${mutant} Time runs down.`, "soft"));
     const captions = new Map(); // for each caption, the letter of the first batch with it
-    for (const { digest, letter, asked, executed, executors, falseVoters } of [...this.batches.values()].slice(0, 8)) {
+    for (const batch of [...this.batches.values()].slice(0, 8)) {
+      const { digest, letter, asked, executed, executors, decidedBy, falseVoters } = batch;
       const told = ({ what, commands }, joint) =>
         what.map(uncapital).join(joint) +
         (commands > what.length ? `. The batch has ${counted(commands - what.length, "more command")}` : "");
@@ -222,6 +223,12 @@ class Drawing {
       // A batch that only repeats earlier requests has no outcomes, and its event lists the commands.
       const hasOutcomes = executed?.what.length > 0 && String(executed.what) !== String(asked?.what);
       const outcome = hasOutcomes ? `: ${told(executed, "; ")}` : "";
+      const fate =
+        executors.length > 0
+          ? `${capital(replicas(executors))} executed it${outcome}.`
+          : decidedBy.length > 0
+            ? `${capital(replicas(decidedBy))} decided it.`
+            : "No replica reports that it executed this.";
       this.y += 8;
       this.add(
         svg(
@@ -230,13 +237,7 @@ class Drawing {
           box(PAD, this.y, 22, 18, "solid", 5),
           text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
           this.lines(`${caption}.`, "strong", PAD + 30, 13),
-          this.lines(
-            executors.length > 0
-              ? `${capital(replicas(executors))} executed it${outcome}.`
-              : "No replica reports that it executed this.",
-            "soft",
-            PAD + 30,
-          ),
+          this.lines(fate, "soft", PAD + 30),
         ),
       );
     }

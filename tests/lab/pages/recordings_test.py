@@ -41,6 +41,12 @@ class Recordings(BrowserTest):
         self.assertEqual(self.browser.text("main"), before)
         self.expect_fit_and_silence()
 
+    def test_a_decision_is_not_called_an_execution(self):
+        events = map(json.loads, self.simulate("--seed", 3, "--profile", "calm").read_text().splitlines())
+        self.open_export(event for event in events if event["type"] != "executed")
+        self.see_in_tab("messages", "#diagram", r"Replicas? [\d, and]+ decided it\.")
+        self.assertNotIn("executed it", self.browser.text("#diagram"))
+
     def test_a_live_group_and_the_simulator_fill_the_same_fields(self):
         def filled(events):
             return {(event["type"], name) for event in events if "replica" in event for name in event if event[name]}
