@@ -158,7 +158,7 @@ export function factsOf(events, ofClients) {
     isComplete: events.some(({ type }) => type === "quorum"),
     isPlanned: events.some(({ why }) => why === "planned hand-over"),
     hasLoss: messages.some(({ type }) => type === "lost"),
-    hasRule: [...messages, ...replies].some(({ fault, why }) => /\b(rule|move) \d/.test(fault ?? why ?? "")),
+    hasRule: [...messages, ...replies].some(({ fault, why }) => /\brule \d/.test(fault ?? why ?? "")),
 
     batches: batchesOf(events),
     decisions,

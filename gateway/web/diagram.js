@@ -159,6 +159,10 @@ class Drawing {
   nameOf(id) {
     return this.log.nameOf(id, this.topic);
   }
+  // Events name a rule of the scenario file, as in "dropped by rule 2" and "the rules end". A page may call it otherwise.
+  withRuleWord(words) {
+    return words.replace(/\brule(?= \d+$)|(?<=^the )rule(?=s end)/, this.ruleWord ?? "rule");
+  }
   labelOf({ message }) {
     const { kind, digest, detail, slot, view } = message,
       isVote = Object.hasOwn(STROKES, kind);
@@ -370,12 +374,12 @@ class Drawing {
     const notes = [
       lie &&
         (isFalse(lie)
-          ? [kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${lie}.`, "wrong strong"]
+          ? [kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${this.withRuleWord(lie)}.`, "wrong strong"]
           : [PREPARATIONS.get(lie), "wrong"]),
-      status === "lost" && [`Lost: ${why}.`, "wrong"],
+      status === "lost" && [`Lost: ${this.withRuleWord(why)}.`, "wrong"],
       status === "refused" && [`Refused: ${refusalInWords(why)}.`, "wrong"],
       status === "unseen" && ["Not seen to arrive.", "soft"],
-      fault && [`${capital(fault)}.`, "wrong"],
+      fault && [`${capital(this.withRuleWord(fault))}.`, "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
       isUnconfirmed && ["Only the receiver reports it.", "soft"],
@@ -531,7 +535,7 @@ class Drawing {
             : this.lines(time, "soft", this.left, 11),
         );
       }
-      if (row.type === "note") this.divider(sentence(row.text), "plain");
+      if (row.type === "note") this.divider(sentence(this.withRuleWord(row.text)), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
       else if (row.view !== this.topic.view || this.topic.slot > 0) this.divider(this.changeTitle(row.view), "strong");
       if (isDifference) this.add(box(this.left, rowTop, this.width - PAD - this.left, this.y - rowTop, "tint wrong"));
@@ -631,8 +635,8 @@ class Drawing {
 }
 
 // `context` has the `log`, the `group`, the `byzantine` replicas, and the audit's `conflicts`. If `isBroken`, the
-// diagram shows both quorums, and marks the `guilty`. runs.js adds more for a scenario. The result is at least `width`
-// pixels wide.
+// diagram shows both quorums, and marks the `guilty`. runs.js adds more for a scenario, and the lab its `ruleWord`. The
+// result is at least `width` pixels wide.
 export function drawDiagram(topic, context, width) {
   const conflict = context.conflicts?.find(({ slot }) => (topic.slots ?? [topic.slot]).includes(slot)),
     guilty = conflict?.guilty ?? context.guilty ?? [];

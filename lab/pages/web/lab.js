@@ -139,7 +139,7 @@ function showDiagrams() {
   byId("diagrams").replaceChildren(...figures);
   byId("diagram-dialog").showModal();
   for (const [at, { replay }] of runs.entries())
-    figures[at].append(drawDiagram(replay.topic, replay.context, figures[at].clientWidth));
+    figures[at].append(drawDiagram(replay.topic, { ...replay.context, ruleWord: "move" }, figures[at].clientWidth));
 }
 
 // --- playing
@@ -165,11 +165,7 @@ function present(answer, state, { t, isVisit }) {
     before = goals,
     hadFocus = document.activeElement.closest("main") !== null;
   shown = state;
-  // The events call a file's rules by their name in the file.
-  contexts = contextsOf(
-    answer.report.runs,
-    answer.events.replace(/\brule (?=\d)/g, "move ").replace(/the rules end/g, "the moves end"),
-  );
+  contexts = contextsOf(answer.report.runs, answer.events);
   // Without a rule, the run may go wrong in another slot.
   const isOtherRun = isNew || contexts[0].run.mutant?.name !== runs[0].run.mutant?.name;
   chooseTopic(isOtherRun || exercise.lesson ? "run" : runs[0].replay.topic.key);
