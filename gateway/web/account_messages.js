@@ -1,14 +1,12 @@
 // Follows each message of a topic from its sender to its receiver, and finds the votes behind each quorum.
-/** @import { Conflict, Event, Group, Party, Topic } from "dashboard/account_events.js" */
+/** @import { Event, Group, Party, Topic } from "dashboard/account_events.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
 import { batchesOf, decisionsOf } from "dashboard/account.js";
 import {
   byTime,
   firstsOf,
-  groupsOf,
   isDecision,
   isFalse,
-  isNull,
   isProposal,
   isSame,
   signersOf,
@@ -226,49 +224,6 @@ function marksOf(events, copies, group) {
   return events
     .filter(isNews)
     .map((event) => ({ ...event, ...(event.type === "quorum" ? basisOf(event, copies, group) : { voters: [] }) }));
-}
-
-/**
- * For each batch that was decided in a slot: who decided it, and the quorum that voted for it or stored it. The audit's
- * `conflict` adds the replicas whose decision no event shows.
- * @param {{marks: Mark[], copies: Copy[]}} messages
- * @param {Group} group
- * @param {number} slot
- * @param {Conflict} [conflict]
- */
-export function sidesOf({ marks, copies }, group, slot, conflict) {
-  const decisions = marks.filter((mark) => isDecision(mark) && mark.slot === slot);
-  // The audit names an empty, unsigned slot after its view, because two of those conflict too.
-  const audited = Object.entries(conflict?.stores ?? {}).map(([name, ids]) => {
-    const isReported = decisions.some(({ digest }) => digest === name),
-      empty = decisions.filter(({ digest, replica }) => isNull(digest) && ids.includes(Number(replica)));
-    return isReported || empty.length === 0
-      ? { digest: name, ids, own: decisions.filter(({ digest }) => digest === name) }
-      : { digest: empty[0].digest, ids, own: empty };
-  });
-  const others = groupsOf(
-    decisions.filter((mark) => !audited.some(({ digest }) => digest === mark.digest)),
-    ({ digest }) => digest,
-  ).map((own) => ({ digest: own[0].digest, ids: /** @type {number[]} */ ([]), own }));
-
-  return [...audited, ...others].map(({ digest, ids, own }) => {
-    const side = {
-      digest,
-      marks: own,
-      stores: ids,
-      deciders: sortedIds([...ids, ...own.map(({ replica }) => replica)]),
-    };
-    if (engineOf(group).broadcastsVotes) {
-      const quorum = (own.find(({ voters }) => voters.length >= group.quorum) ?? own[0])?.voters ?? [];
-      return { ...side, quorum };
-    }
-    const appends = copies.filter(
-      ({ message, status }) =>
-        isProposal(message) && message.slot === slot && message.digest === digest && status === "arrived",
-    );
-    const isAmbiguous = audited.filter((other) => other.digest === digest).length > 1;
-    return { ...side, quorum: isAmbiguous ? [] : sortedIds(appends.flatMap(({ from, to }) => [from, to])) };
-  });
 }
 
 /**

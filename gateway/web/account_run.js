@@ -1,6 +1,6 @@
 // The account of one topic in a run of a scenario. Such a run has all events, the buyers' answers and an audit, so it
 // can tell what each replica holds at any time, and why it gets no further.
-/** @import { Command, Conflict, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
+/** @import { Command, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
 /** @import { Copy, Mark } from "dashboard/account_messages.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
 import {
@@ -15,20 +15,9 @@ import {
   signersOf,
   sortedIds,
 } from "dashboard/account_events.js";
-import { hasArrived, heldBy, messagesOf, sidesOf } from "dashboard/account_messages.js";
+import { forkOf } from "dashboard/account_fork.js";
+import { hasArrived, heldBy, messagesOf } from "dashboard/account_messages.js";
 import { engineOf } from "dashboard/engines.js";
-
-/**
- * The audit's conflicts in which correct replicas are on different sides. The liars' stores are left out.
- * @type {(run: Run) => Conflict[]}
- */
-export const forksOf = ({ verdict, byzantine }) =>
-  verdict.conflicts.flatMap((conflict) => {
-    const sides = Object.entries(conflict.stores)
-      .map(([digest, ids]) => /** @type {const} */ ([digest, ids.filter((id) => !byzantine.includes(id))]))
-      .filter(([, ids]) => ids.length > 0);
-    return sides.length > 1 ? [{ ...conflict, stores: Object.fromEntries(sides) }] : [];
-  });
 
 /** @type {(run: Run) => Command[]} */
 export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
@@ -170,23 +159,11 @@ export class Account {
 
   // --- what happened
 
-  /**
-   * The slot that correct replicas decided twice, with its first two sides in the order of their decisions.
-   * A side has no `mark` if only the audit shows it.
-   */
+  /** The fork that the audit confirms, with its first two sides. A side has no `marks` if only the audit shows it. */
   fork() {
-    const conflict = forksOf(this.run).find(({ slot }) => this.slots.includes(slot));
-    if (!conflict) return undefined;
-    const { slot } = conflict;
-    const sides = sidesOf(this.messages, this.group, slot, conflict)
-      .filter(({ stores }) => stores.length > 0)
-      .map(({ digest, stores, quorum, marks: all }) => {
-        const marks = all.filter(({ replica }) => !this.isLiar(replica));
-        const mark = marks.at(0);
-        return { digest, stores, marks, mark, quorum: this.engine.broadcastsVotes && mark ? mark.voters : quorum };
-      })
-      .sort((a, b) => (a.mark?.t ?? Number.MAX_VALUE) - (b.mark?.t ?? Number.MAX_VALUE));
-    return { slot, sides: sides.slice(0, 2) };
+    const { group, byzantine, verdict } = this.run,
+      fork = forkOf(this.messages, this.slots, { group, byzantine, conflicts: verdict.conflicts });
+    return fork?.conflict && { ...fork, sides: fork.sides.filter(({ stores }) => stores.length > 0).slice(0, 2) };
   }
 
   /**

@@ -1,6 +1,7 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
 
 import { carriedDigest, isClient, isFalse, isNull, PREPARATIONS } from "dashboard/account_events.js";
+import { forkOf } from "dashboard/account_fork.js";
 import { nameOfChange } from "dashboard/account_topics.js";
 import { diagramOf } from "dashboard/diagram_rows.js";
 import { capital, counted, listed, number, replicas, sentence, shortened, svg, uncapital } from "dashboard/dom.js";
@@ -280,15 +281,15 @@ class Drawing {
   }
 
   // Both quorums, one above the other, under the names of the replicas.
-  quorums() {
-    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4),
+  quorums(fork) {
+    const sides = fork.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4),
       // A lying leader also counts the followers that stored its other batch.
       areQuorums = sides.every(({ quorum }) => quorum.length >= this.group.quorum),
       word = areQuorums ? this.engine.quorumWord : "side";
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);
     const culprits = !this.engine.signs
       ? shared.filter((id) => this.byzantine.includes(id) || this.falseSenders.includes(id))
-      : this.guilty;
+      : (fork.conflict?.guilty ?? this.guilty);
     const top = this.y,
       below = this.parts.length;
     this.y += 8;
@@ -346,7 +347,7 @@ class Drawing {
         : !this.engine.signs
           ? ` ${this.engine.title} trusts every replica and signs nothing, so no audit can prove who lied.`
           : ` Signatures convict ${replicas(culprits)}.${limit}`;
-    const where = this.slots.length > 1 ? `slot ${this.conflict?.slot ?? this.topic.slot}` : "this slot";
+    const where = this.slots.length > 1 ? `slot ${fork.slot}` : "this slot";
     const end = this.y + 22,
       x = this.isWide ? this.right + 10 : PAD;
     this.y = this.isWide ? top : end;
@@ -638,13 +639,12 @@ class Drawing {
 // diagram shows both quorums, and marks the `guilty`. runs.js adds more for a scenario, and the lab its `ruleWord`. The
 // result is at least `width` pixels wide.
 export function drawDiagram(topic, context, width) {
-  const conflict = context.conflicts?.find(({ slot }) => (topic.slots ?? [topic.slot]).includes(slot)),
-    guilty = conflict?.guilty ?? context.guilty ?? [];
-  const diagram = diagramOf(context.log, topic, context.group, conflict),
-    drawing = new Drawing(topic, diagram, { ...context, conflict, guilty }, width);
+  const diagram = diagramOf(context.log, topic, context.group),
+    fork = context.isBroken && forkOf(diagram.messages, diagram.slots, context),
+    drawing = new Drawing(topic, diagram, context, width);
   drawing.heading();
   drawing.lanes();
-  if (context.isBroken && drawing.sides.length > 1) drawing.quorums();
+  if (fork) drawing.quorums(fork);
   drawing.body();
   drawing.legend();
   return drawing.finish();

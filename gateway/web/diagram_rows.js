@@ -1,6 +1,6 @@
 // Lays the account of one topic out as the rows of its message diagram. diagram.js draws them.
 import { isClient, isProposal, sortedIds } from "dashboard/account_events.js";
-import { contentOf, copyKeyOf, IS_DOWN, isOfNormalCase, messagesOf, sidesOf } from "dashboard/account_messages.js";
+import { contentOf, copyKeyOf, IS_DOWN, isOfNormalCase, messagesOf } from "dashboard/account_messages.js";
 import { keyOf } from "dashboard/message_log.js";
 
 const LATE_MS = 100,
@@ -141,8 +141,8 @@ export function layOut(messages, log, topic) {
   };
 }
 
-// `topic` is a slot, a view change, or a whole run. `conflict` is the audit's, if there is one.
-export function diagramOf(log, topic, group, conflict) {
+// `topic` is a slot, a view change, or a whole run.
+export function diagramOf(log, topic, group) {
   const messages = messagesOf(log, topic, group);
-  return { ...layOut(messages, log, topic), sides: sidesOf(messages, group, conflict?.slot ?? topic.slot, conflict) };
+  return { ...layOut(messages, log, topic), messages };
 }

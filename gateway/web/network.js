@@ -1,5 +1,5 @@
 // Draws the replicas as a network. A slot takes milliseconds, so its messages are replayed slowly, phase by phase.
-import { isFalse } from "dashboard/account_events.js";
+import { isDecision, isFalse } from "dashboard/account_events.js";
 import { diagramOf } from "dashboard/diagram_rows.js";
 import { byId, capital, counted, html, number, replicas, shortened, show, svg } from "dashboard/dom.js";
 import { orderInWords } from "dashboard/strategies.js";
@@ -41,10 +41,10 @@ function link(a, b, positions) {
 // Groups a topic's messages into phases, each of one kind and view. Of a flood, it keeps only the first on each link.
 function phasesOf({ log, group }, topic) {
   if (!log.topics.has(topic?.key)) return [];
-  const { rows, batches, sides } = diagramOf(log, topic, group),
+  const { rows, batches, messages } = diagramOf(log, topic, group),
     phases = new Map();
   // If a slot was decided without any of the PHASES, its engine has kinds of its own.
-  const showsAll = sides.length > 0 && !rows.some(({ message }) => PHASES.has(message?.kind));
+  const showsAll = messages.marks.some(isDecision) && !rows.some(({ message }) => PHASES.has(message?.kind));
   for (const copy of rows.flatMap((row) => row.copies ?? [])) {
     const { kind, view, digest } = copy.message,
       key = `${kind} ${view}`;

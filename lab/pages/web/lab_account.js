@@ -206,15 +206,15 @@ function fork(replay) {
   if (!found) return [];
   const { engine, frames, batches } = replay,
     { slot, sides } = found,
-    isSeen = sides.every(({ mark }) => mark),
-    t = isSeen ? replay.frameOf(sides[1].mark) : frames.at(-1).t;
+    isSeen = sides.every(({ marks }) => marks.length > 0),
+    t = isSeen ? replay.frameOf(sides[1].marks[0]) : frames.at(-1).t;
   const [one, other] = sides.map((side) => {
     const deciders = idsOf(
       side.marks.filter((mark) => replay.frameOf(mark) <= t),
       "replica",
     );
     const isTwin = sides[0].digest === sides[1].digest, // two empty entries of Raft
-      name = nameOfBatch(replay, side.digest) + (isTwin ? ` of term ${side.mark.view}` : "");
+      name = nameOfBatch(replay, side.digest) + (isTwin ? ` of term ${side.view}` : "");
     return { ...side, name, deciders: isSeen ? deciders : side.stores };
   });
   const decided = [one, other].map(({ name, deciders }) => `${name} by ${replicas(deciders)}`).join(", and ");
@@ -228,8 +228,8 @@ function fork(replay) {
     liars = shared.filter((id) => replay.isLiar(id));
   const word = engine.quorumWord,
     did = engine.broadcastsVotes ? "voted" : "stored",
-    [first, second] = [one, other].map(({ name, mark }) =>
-      engine.broadcastsVotes ? `for ${name} in view ${mark.view}` : `${name} of term ${mark.view}`,
+    [first, second] = [one, other].map(({ name, view }) =>
+      engine.broadcastsVotes ? `for ${name} in view ${view}` : `${name} of term ${view}`,
     );
   const sentences = [
     fact.text,

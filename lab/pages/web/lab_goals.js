@@ -1,6 +1,7 @@
 // The goals that a lesson can set (kGoals in lab/scenario/file.cpp), judged by the account of a run.
 import { isProposal } from "dashboard/account_events.js";
-import { buyersOf, carriesOver, forksOf, newViewsOf } from "dashboard/account_run.js";
+import { forksOf } from "dashboard/account_fork.js";
+import { buyersOf, carriesOver, newViewsOf } from "dashboard/account_run.js";
 import { listed, replicas } from "dashboard/dom.js";
 import { quoted } from "dashboard/lab_account.js";
 import { withoutMoves } from "dashboard/lab_moves.js";
@@ -41,7 +42,8 @@ function lacksCarriedBatch({ run, replay: { log, slots } }) {
     : "No new view begins while a buyer waits.";
 }
 function lacksFork({ run }) {
-  return forksOf(run).length === 0 && "No two correct replicas decide different batches for one slot.";
+  const forks = forksOf(run.verdict.conflicts, run.byzantine);
+  return forks.length === 0 && "No two correct replicas decide different batches for one slot.";
 }
 function lacksTwoYeses({ run }) {
   if (run.verdict.told_twice.length > 0) return false;

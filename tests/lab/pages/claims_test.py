@@ -3,6 +3,7 @@
 import collections
 import pathlib
 import random
+import re
 import unittest
 
 from lab.pages.page import LESSONS, Lab, Page
@@ -87,6 +88,27 @@ class Claims(unittest.TestCase):
             with self.subTest(exercise):
                 self.assertRegex(self.browser.text(selector), sentence)
             self.task("shown", exercise)
+
+    def test_the_diagram_and_the_account_tell_one_fork(self):
+        ids = r"\d+(?:, \d+)*(?: and \d+)?"
+        for lesson in ("who-is-to-blame", "liar-under-raft"):
+            self.page.choose(lesson)
+            self.page.play_solution()
+            told = self.browser.text("#own .fork")
+            self.page.click("#show-diagram")
+            drawn = self.browser.text("#diagrams figure:first-child")
+            quorums = self.browser.texts("#diagrams figure:first-child .quorum title")
+            self.page.click("#diagram-dialog .close")
+
+            sides = re.findall(rf"([A-Z]) by (replicas? {ids})", told)
+            self.assertEqual(len(sides), 2, told)
+            for letter, deciders in sides:
+                self.assertRegex(drawn, f"(?i){deciders} decided {letter}")
+            self.assertCountEqual(
+                re.findall(rf"for ([A-Z]): ({ids})", " ".join(quorums)),
+                re.findall(rf"for ([A-Z]) (?:it )?is replicas ({ids})", told),
+            )
+            self.assertRegex(drawn, r"A lie, by move \d")
 
     def test_random_moves_in_a_row(self):
         draw = random.Random(SEED)
