@@ -127,7 +127,7 @@ export const decisionsOf = (events) =>
  * @param {Event} heard
  * @param {Event[]} replies
  */
-function isFalseAnswer(heard, replies) {
+export function isFalseAnswer(heard, replies) {
   const same = replies.filter(({ client, answer }) => client === heard.replica && answer === heard.answer);
   return same.length > 0 && same.every(({ lie }) => isFalse(lie));
 }

@@ -3,9 +3,11 @@
 /** @import { Command, Event, Party, Proposal, Run, Topic } from "dashboard/account_events.js" */
 /** @import { Copy, Mark } from "dashboard/account_messages.js" */
 /** @import { MessageLog } from "dashboard/message_log.js" */
+import { isFalseAnswer } from "dashboard/account.js";
 import {
   carriedDigest,
   firstsOf,
+  idsOf,
   isClient,
   isDecision,
   isFalse,
@@ -18,6 +20,7 @@ import {
 import { forkOf } from "dashboard/account_fork.js";
 import { hasArrived, heldBy, messagesOf } from "dashboard/account_messages.js";
 import { engineOf } from "dashboard/engines.js";
+import { keyOf } from "dashboard/message_log.js";
 
 /** @type {(run: Run) => Command[]} */
 export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
@@ -26,7 +29,7 @@ export const buyersOf = (run) => run.commands.filter(({ booking }) => booking);
  * The first of each new-view that a primary has sent in the run.
  * @type {(log: MessageLog) => Event[]}
  */
-export const newViewsOf = (log) =>
+const newViewsOf = (log) =>
   firstsOf(
     [...log.topics.values()]
       .flatMap(({ key, slot }) => (slot === 0 ? log.eventsOf(key) : []))
@@ -38,7 +41,7 @@ export const newViewsOf = (log) =>
  * Whether a new-view proposes the prepared batch of an earlier view for the slot.
  * @type {(newView: Event, slot: number) => boolean}
  */
-export function carriesOver(newView, slot) {
+function carriesOver(newView, slot) {
   const digest = carriedDigest(newView, slot);
   return digest ? !isNull(digest) && !isFalse(newView.lie) : false;
 }
@@ -152,6 +155,26 @@ export class Account {
     const tally = this.engine.broadcastsVotes ? this.tallyOf(replica, proposal, t) : undefined;
     return { digest: proposal.digest, view: proposal.view, isDecided: false, tally };
   }
+  /**
+   * The correct replicas that are up at `t`, and still lack votes of one phase at the `horizon`. One `hasLeft` if it has
+   * refused such a vote, because it was no longer in that view.
+   * @param {Copy[]} votes of one kind, view and slot
+   * @param {number} t
+   * @param {number} horizon
+   */
+  lackingVotes(votes, t, horizon) {
+    const { kind, view, slot } = votes[0].message;
+    return this.group.members.flatMap((replica) => {
+      if (this.isLiar(replica) || this.isDown(replica, t)) return [];
+      const { digest, tally, view: own } = this.progressOf(replica, slot, horizon) ?? {};
+      if (tally?.kind !== kind || own !== view || tally.voters.length >= tally.needed) return [];
+      const hasLeft = votes.some(
+        ({ to, message, why }) =>
+          to === replica && message.digest === digest && ["view_changing", "stale_view"].includes(why),
+      );
+      return [{ t, replica, slot, digest, hasLeft, ...tally }];
+    });
+  }
   /** @type {(client: Party, t: number) => Mark | undefined} */
   answerOf(client, t) {
     return this.messages.marks.findLast((mark) => mark.replica === client && mark.t <= t);
@@ -187,18 +210,27 @@ export class Account {
   }
 
   /**
-   * The replies to a client that can have reached it when it took this answer. No event tells which of them it counted.
-   * @type {(heard: Mark) => Copy[]}
+   * Whose answer a client took. No event tells which replies it counted, so the `senders` are all replicas whose reply
+   * with that answer can have reached it by then.
+   * @param {Mark} heard
    */
-  repliesBefore({ replica, slot, t }) {
-    return this.messages.copies.filter(
+  sourceOf(heard) {
+    const { replica: client, slot, answer, t } = heard;
+    const replies = this.messages.copies.filter(
       (copy) =>
-        copy.to === replica &&
+        copy.to === client &&
         hasArrived(copy) &&
         copy.message.slot === slot &&
+        copy.message.answer === answer &&
         copy.message.t < t &&
         (copy.end?.t ?? Infinity) <= t,
     );
+    const senders = idsOf(replies, "from");
+    return {
+      senders,
+      isOfLiars: senders.length > 0 && senders.every((id) => this.isLiar(id)),
+      isFalse: isFalseAnswer(heard, this.log.ofClientsBySlot.get(slot) ?? []),
+    };
   }
 
   /**
@@ -216,5 +248,35 @@ export class Account {
       const isContradicted = same.some(({ lie }) => isFalse(lie)) || replies.length > same.length;
       return isContradicted ? [{ client: to, answer: message.answer, replies: same.filter(hasArrived) }] : [];
     });
+  }
+
+  // --- what happened while the buyers waited
+
+  /** The replicas that were down whenever a slot of the buyers was first decided. Each buyer must have its answer. */
+  downAtDecisions() {
+    const decisions = buyersOf(this.run).flatMap(({ slot }) => this.log.factsOf(keyOf(slot)).decisions.slice(0, 1));
+    // A step comes after all else of its millisecond.
+    return this.group.members.filter((id) => decisions.every(({ t }) => this.isDown(id, t - 1)));
+  }
+
+  /**
+   * The `buyers` that have their answers before any new view begins. `isCrashTooLate` if the first primary is down by
+   * then, but has sent its proposal.
+   */
+  answersOfFirstView() {
+    const { run, group } = this,
+      newViewAt = Math.min(...newViewsOf(this.log).map(({ t }) => t));
+    const buyers = buyersOf(run).filter(({ to_ms: ms }) => ms !== null && run.began + ms <= newViewAt);
+    const hasProposed = this.messages.copies.some(({ from, message }) => from === group.first && isProposal(message)),
+      isDown = buyers.some(({ to_ms: ms }) => this.isDown(group.first, run.began + Number(ms)));
+    return { buyers, isCrashTooLate: hasProposed && isDown };
+  }
+
+  /** The new views that begin while a buyer waits. One `isCarrying` if it proposes a prepared batch of this topic. */
+  newViewsWhileWaiting() {
+    const end = this.run.began + Math.max(...buyersOf(this.run).map(({ to_ms: ms }) => ms ?? Infinity));
+    return newViewsOf(this.log)
+      .filter(({ t }) => t < end)
+      .map((newView) => ({ ...newView, isCarrying: this.slots.some((slot) => carriesOver(newView, slot)) }));
   }
 }

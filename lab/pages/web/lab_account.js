@@ -88,30 +88,8 @@ function refusals(replay) {
   });
 }
 
-// The correct replicas that lack votes for their proposal, when the last vote of that phase has been sent.
 function shortfalls(replay) {
-  const votes = replay.copies.filter(
-    ({ message, isRepeated, t }) =>
-      ["prepare", "commit"].includes(message.kind) &&
-      !isRepeated &&
-      t < replay.run.began + replay.run.timeline.rules_end_ms,
-  );
-  const short = groupsOf(votes, ({ message }) => [message.kind, message.view, message.slot]).flatMap((phase) => {
-    const { t, message } = phase.at(-1),
-      { kind, view, slot } = message;
-    // Wait for the votes on their way, but stay at a frame, whose boxes then show the same count.
-    const shown = Math.max(t, ...phase.map(({ end }) => (end ? replay.frameOf(end) : t))),
-      horizon = replay.horizonOf(shown);
-    return correct(replay, replay.group.members).flatMap((replica) => {
-      const { digest, tally, view: own } = replay.progressOf(replica, slot, horizon) ?? {};
-      const isShort = tally?.kind === kind && own === view && tally.voters.length < tally.needed;
-      const hasLeft = phase.some(
-        (copy) =>
-          copy.to === replica && copy.message.digest === digest && ["view_changing", "stale_view"].includes(copy.why),
-      );
-      return isShort && !replay.isDown(replica, shown) ? [{ t: shown, replica, slot, digest, hasLeft, ...tally }] : [];
-    });
-  });
+  const short = replay.shortfalls();
   return groupsOf(short, (one) => [one.t, one.kind, one.slot, one.digest, one.voters.length, one.hasLeft]).map(
     (all) => {
       const [{ t, kind, slot, digest, voters, needed, hasLeft }] = all,
@@ -257,16 +235,14 @@ function answers(replay) {
     .map((mark) => {
       const { replica: client, booking, answer } = mark,
         name = replay.nameOf(client);
-      const replies = replay.repliesBefore(mark).filter(({ message }) => message.answer === answer),
-        senders = idsOf(replies, "from"),
-        isOfLiars = senders.length > 0 && correct(replay, senders).length === 0;
+      const { senders, isOfLiars, isFalse: isUntrue } = replay.sourceOf(mark);
       const about = booking && booking !== name ? ` for ${booking}` : "";
       const source = `${isOfLiars ? "Only " : ""}${replicas(senders)} ${verb(senders, "has", "have")} sent that answer`;
       return {
         t: replay.frameOf(mark),
         kind: "answer",
         isAccepted: answer === "accepted",
-        isFalse: isOfLiars && replies.every(({ lie }) => isFalse(lie)),
+        isFalse: isUntrue,
         text:
           `${name} hears ${quoted(answer)}${about}.` +
           (senders.length > 0 ? ` ${capital(source)}${isOfLiars ? ", and no correct replica" : ""}.` : ""),

@@ -1,11 +1,9 @@
 // The goals that a lesson can set (kGoals in lab/scenario/file.cpp), judged by the account of a run.
-import { isProposal } from "dashboard/account_events.js";
 import { forksOf } from "dashboard/account_fork.js";
-import { buyersOf, carriesOver, newViewsOf } from "dashboard/account_run.js";
+import { buyersOf } from "dashboard/account_run.js";
 import { listed, replicas } from "dashboard/dom.js";
 import { quoted } from "dashboard/lab_account.js";
 import { withoutMoves } from "dashboard/lab_moves.js";
-import { keyOf } from "dashboard/message_log.js";
 
 export const told = ({ booking, answer, to_ms: ms }) =>
   `${booking} ${ms === null ? "gets no answer" : `hears ${quoted(answer)}`}`;
@@ -13,30 +11,19 @@ const unanswered = (run) => buyersOf(run).filter(({ to_ms: ms }) => ms === null)
 const namesOf = (buyers) => listed(buyers.map(({ booking }) => booking));
 const lacksAnswer = (run) => unanswered(run).length > 0 && `No answer reaches ${namesOf(unanswered(run))}.`;
 
-function lacksCrash({ run, replay: { log } }) {
-  const decisions = buyersOf(run).flatMap(({ slot }) => log.factsOf(keyOf(slot)).decisions.slice(0, 1));
-  // A step comes after all else of its millisecond.
-  if (run.group.members.some((id) => decisions.every(({ t }) => log.isDown(id, t - 1)))) return false;
-  return "No replica is down when the buyers' slot is decided.";
+function lacksCrash({ replay }) {
+  return replay.downAtDecisions().length === 0 && "No replica is down when the buyers' slot is decided.";
 }
 function lacksNewPrimary({ run, replay }) {
-  const [newView] = newViewsOf(replay.log).sort((a, b) => a.t - b.t),
-    early = buyersOf(run).filter(({ to_ms: ms }) => !(newView?.t < run.began + ms));
-  if (early.length === 0) return false;
-
-  const { first } = run.group,
-    proposal = replay.messages.copies.find(({ from, message }) => from === first && isProposal(message));
-  const isTooLate = proposal && early.some(({ to_ms: ms }) => replay.isDown(first, run.began + ms));
-  return (
-    (isTooLate ? `The crash of replica ${first} comes too late: it has sent its proposal by then. ` : "") +
-    `The group answers ${namesOf(early)} in view 0, without a new primary.`
-  );
+  const { buyers, isCrashTooLate } = replay.answersOfFirstView();
+  if (buyers.length === 0) return false;
+  const crash = `The crash of replica ${run.group.first} comes too late: it has sent its proposal by then. `;
+  return `${isCrashTooLate ? crash : ""}The group answers ${namesOf(buyers)} in view 0, without a new primary.`;
 }
 // Each new view proposes the decided slots again, too. That counts only while a buyer waits.
-function lacksCarriedBatch({ run, replay: { log, slots } }) {
-  const end = run.began + Math.max(...buyersOf(run).map(({ to_ms: ms }) => ms ?? Infinity)),
-    newViews = newViewsOf(log).filter(({ t }) => t < end);
-  if (newViews.some((newView) => slots.some((slot) => carriesOver(newView, slot)))) return false;
+function lacksCarriedBatch({ replay }) {
+  const newViews = replay.newViewsWhileWaiting();
+  if (newViews.some(({ isCarrying }) => isCarrying)) return false;
   return newViews.length > 0
     ? "No new-view has a prepared batch of the buyers."
     : "No new view begins while a buyer waits.";

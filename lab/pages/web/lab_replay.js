@@ -1,6 +1,6 @@
 // Cuts the account of one topic into frames. A frame has the messages that are sent in one millisecond, and the steps
 // that happen in it. All times `t` are those of the run's events.
-import { isDecision, sortedIds } from "dashboard/account_events.js";
+import { groupsOf, isDecision, sortedIds } from "dashboard/account_events.js";
 import { Account, buyersOf } from "dashboard/account_run.js";
 import { layOut } from "dashboard/diagram_rows.js";
 import { number } from "dashboard/dom.js";
@@ -73,6 +73,18 @@ export class Replay extends Account {
   // The time of the frame that shows a mark.
   frameOf(mark) {
     return (this.frames.findLast(({ t }) => t < mark.t) ?? this.frames[0]).t;
+  }
+  // Who lacks votes in each phase during the attack, at the frame that shows the last of its votes.
+  shortfalls() {
+    const attackEnd = this.run.began + this.run.timeline.rules_end_ms;
+    const votes = this.copies.filter(
+      ({ message, isRepeated, t }) => ["prepare", "commit"].includes(message.kind) && !isRepeated && t < attackEnd,
+    );
+    return groupsOf(votes, ({ message }) => [message.kind, message.view, message.slot]).flatMap((phase) => {
+      // Wait for the votes on their way, but stay at a frame, whose boxes then show the same count.
+      const t = Math.max(phase.at(-1).t, ...phase.flatMap(({ end }) => (end ? this.frameOf(end) : [])));
+      return this.lackingVotes(phase, t, this.horizonOf(t));
+    });
   }
   // When a step happens that the user adds at `t`, in ms since the start of the run.
   stepMsAt(t) {
