@@ -156,8 +156,8 @@ export class Account {
     return { digest: proposal.digest, view: proposal.view, isDecided: false, tally };
   }
   /**
-   * The correct replicas that are up at `t`, and still lack votes of one phase at the `horizon`. One `hasLeft` if it has
-   * refused such a vote, because it was no longer in that view.
+   * The correct replicas that are up at `t`, and still lack votes of one phase at the `horizon`. One `hasLeft` if it
+   * has refused such a vote, because it was no longer in that view.
    * @param {Copy[]} votes of one kind, view and slot
    * @param {number} t
    * @param {number} horizon

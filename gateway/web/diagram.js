@@ -160,7 +160,7 @@ class Drawing {
   nameOf(id) {
     return this.log.nameOf(id, this.topic);
   }
-  // Events name a rule of the scenario file, as in "dropped by rule 2" and "the rules end". A page may call it otherwise.
+  // Events name a rule of the scenario file, as in "dropped by rule 2" and "the rules end". The lab says "move".
   withRuleWord(words) {
     return words.replace(/\brule(?= \d+$)|(?<=^the )rule(?=s end)/, this.ruleWord ?? "rule");
   }
@@ -375,7 +375,10 @@ class Drawing {
     const notes = [
       lie &&
         (isFalse(lie)
-          ? [kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${this.withRuleWord(lie)}.`, "wrong strong"]
+          ? [
+              kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${this.withRuleWord(lie)}.`,
+              "wrong strong",
+            ]
           : [PREPARATIONS.get(lie), "wrong"]),
       status === "lost" && [`Lost: ${this.withRuleWord(why)}.`, "wrong"],
       status === "refused" && [`Refused: ${refusalInWords(why)}.`, "wrong"],
