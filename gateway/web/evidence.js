@@ -147,7 +147,7 @@ function contrastOf({ contrast, engine, withStrategy, members }) {
     sold = contrast[other.name];
   if (contrast.state === "running") return paragraph(`${capital(group)} now hears the same lie …`);
   return paragraph(
-    `Under the same lie, ${group} `,
+    `Under the same lie and many bookings, ${group} `,
     html("b", { class: sold > 0 ? "bad" : "good" }, `sold ${sold > 0 ? counted(sold, "suite") : "no suite"} twice.`),
   );
 }

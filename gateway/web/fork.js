@@ -49,7 +49,6 @@ function entryCell(log, entry, isSale) {
   return html(
     "td",
     { class: isSale ? "sale" : "", style: batchStyle(batch) },
-    batch && [html("i", { class: "batch" }, batch.letter), " "],
     inWholeWords(outcomes.join(" ") || "An empty slot."),
   );
 }
