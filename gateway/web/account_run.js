@@ -7,6 +7,7 @@ import { isFalseAnswer } from "dashboard/account.js";
 import {
   carriedDigest,
   firstsOf,
+  groupsOf,
   idsOf,
   isClient,
   isDecision,
@@ -190,11 +191,14 @@ export class Account {
   }
 
   /**
-   * What a new-view does with the slot that matters most, and what its view-changes have reported about that slot.
-   * @param {Event} newView
+   * What a new-view does with the slot that matters most, and what its view-changes have reported about that slot. A
+   * liar may send several `versions`, each to other `receivers`.
+   * @param {Event[]} sends of one new-view
    */
-  basisOfView(newView) {
-    const slot = this.fork()?.slot ?? this.slots.find((one) => carriesOver(newView, one)) ?? this.topic.slot,
+  basisOfView(sends) {
+    const [newView] = sends,
+      carried = this.slots.find((one) => sends.some((send) => carriesOver(send, one)));
+    const slot = this.fork()?.slot ?? carried ?? this.topic.slot,
       signers = signersOf(newView);
     const held = heldBy(this.messages.copies, newView.author, ({ t }) => t <= newView.t).filter(
       ({ kind, view }) => kind === "view-change" && view === newView.view,
@@ -206,7 +210,12 @@ export class Account {
       );
       return digest === undefined || others.length > 0 ? [] : [{ signer, digest }];
     });
-    return { slot, signers, reports, proposed: carriedDigest(newView, slot), isCarried: carriesOver(newView, slot) };
+    const versions = groupsOf(sends, (send) => carriedDigest(send, slot)).map((same) => ({
+      receivers: idsOf(same, "peer"),
+      proposed: carriedDigest(same[0], slot),
+      isCarried: same.some((send) => carriesOver(send, slot)),
+    }));
+    return { slot, signers, reports, versions };
   }
 
   /**

@@ -134,25 +134,30 @@ function newViews(replay) {
   const sent = replay.copies.filter(
     ({ from, message, send }) => message.kind === "new-view" && message.author === from && send,
   );
-  return firstsOf(sent, ({ message }) => [message.view, message.digests]).map(({ t, from, send }) => {
-    const { slot, signers, reports, proposed, isCarried } = replay.basisOfView(send);
+  const equals = groupsOf(sent, ({ message }) => [message.view, message.digests]);
+  return groupsOf(equals, ([{ send }]) => [send.view, send.detail, send.t]).map((together) => {
+    const [[{ t, from, send }]] = together,
+      { slot, signers, reports, versions } = replay.basisOfView(together.flat().map((copy) => copy.send));
     const begins = `Replica ${from} begins view ${send.view} with the view-changes of ${replicas(signers)}.`;
-    if (proposed === undefined) return { t, kind: "new-view", text: begins };
+    if (versions.some(({ proposed }) => proposed === undefined)) return { t, kind: "new-view", text: begins };
 
     const inWords = (digest) => (digest ? nameOfBatch(replay, digest) : "nothing");
     const said = groupsOf(reports, ({ digest }) => digest).map((same) => {
       const ids = idsOf(same, "signer");
       return `${replicas(ids)} ${verb(ids, "reports")} ${inWords(same[0].digest)}`;
     });
-    const where = said.length > 0 ? "there" : `in slot ${slot}`;
+    const where = said.length > 0 ? "there" : `in slot ${slot}`,
+      isCarried = versions.some((version) => version.isCarried);
+    const contents = versions.map((version) => {
+      const to = versions.length > 1 ? ` to ${replicas(version.receivers)}` : "";
+      return `The new-view${to} has ${inWords(version.proposed)} ${where}${version.isCarried ? " again" : ""}.`;
+    });
     return {
       t,
       kind: isCarried ? "carried" : "new-view",
       check: isCarried ? `carried ${slot}` : undefined,
       quorums: [{ ids: signers, label: "view-change" }],
-      text:
-        `${begins} ${said.length > 0 ? `For slot ${slot}, ${said.join(", and ")}. ` : ""}` +
-        `The new-view has ${inWords(proposed)} ${where}${isCarried ? " again" : ""}.`,
+      text: `${begins} ${said.length > 0 ? `For slot ${slot}, ${said.join(", and ")}. ` : ""}${contents.join(" ")}`,
     };
   });
 }

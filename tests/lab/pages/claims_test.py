@@ -26,6 +26,11 @@ def falsify_entries(page, scope, **ends):
     page.move("append-entries", "falsify", scope, **ends)
 
 
+def falsify_one_new_view(page):
+    page.replica(1, "liar")
+    page.move("new-view", "falsify", to=0)
+
+
 def remove(rule):
     return lambda page: page.click(f"#mutant option[value='{rule}']")
 
@@ -41,6 +46,12 @@ OBVIOUS_MOVES = [
         lambda page: page.move("prepare", "drop", "senders", to=0),
         "#own .account",
         "Replicas 1, 2 and 3 decide A.*ends the attack.*Replica 0 decides A",
+    ),
+    (
+        "new-view-check",
+        falsify_one_new_view,
+        "#missing",
+        "The new-view to replica 0 has the empty batch . there. The new-view to replicas 2 and 3 has A there again",
     ),
     ("raft-stale-leader", remove("raft-commits-in-minority"), "#own .fork", "A by replica 0, and the empty batch B"),
     ("raft-figure-8", remove("raft-commits-prior-term"), "#own .fork", "Slot 65 .* the empty batch B by replica 2"),
