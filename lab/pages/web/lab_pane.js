@@ -126,7 +126,7 @@ function legendOf({ drawnBatches }) {
     const subjects = subjectsOf(batch);
     return isNull(batch.digest) ? "empty" : subjects.join(", then ") || "nobody reports what it holds";
   };
-  const contents = drawnBatches.slice(0, 4).map((batch) => [batch, shortened(contentOf(batch), 40)]);
+  const contents = drawnBatches.map((batch) => [batch, shortened(contentOf(batch), 40)]);
   const isRepeated = (content, at) => contents.findIndex(([, other]) => other === content) < at;
   return contents.map(([batch, content], at) =>
     html("span", {}, badge(batch), ` ${content}${isRepeated(content, at) ? " (proposed anew)" : ""}`),

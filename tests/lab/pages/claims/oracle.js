@@ -136,6 +136,8 @@ class Moment {
   }
   checkLine(replica, { slot, letter, words }) {
     const claim = `replica ${replica} shows "${letter} ${words}"`;
+    const isExplained = letter === "–" || this.pane.legend.some((entry) => entry.startsWith(`${letter} `));
+    isTrue(isExplained, `${claim}, and the legend lacks that letter`);
     if (Number.isNaN(slot)) return;
     if (words === "decided") {
       isTrue(this.executions(replica, slot).length > 0, `${claim}, and has not executed slot ${slot}`);
