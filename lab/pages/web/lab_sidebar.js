@@ -68,6 +68,13 @@ function answersOf(run) {
   );
 }
 
+// Explains "Not live" beside buyers that have their answers.
+function whyNotLive({ verdict, commands, has_load: hasLoad }) {
+  const areAnswered = !hasLoad && commands.every(({ to_ms: ms }) => ms !== null),
+    hasStopped = !verdict.live && !verdict.ended_at_violation;
+  return areAnswered && hasStopped && " The lab then asks for one more booking, and gets no answer.";
+}
+
 // After a move, it also says what the next goal lacks, and what last stood in its way.
 export function outcomeOf(exercise, { run, facts }, goals, hasMoved) {
   const met = goals.filter(({ missing }) => !missing).length,
@@ -76,7 +83,7 @@ export function outcomeOf(exercise, { run, facts }, goals, hasMoved) {
   const obstacle = met === 0 && obstacleOf(facts);
   return [
     met > 0 && html("h3", { id: "won", class: "good" }, `This run meets ${met} of ${counted(goals.length, "goal")}.`),
-    html("p", {}, answersOf(run), headlineOf(run)),
+    html("p", {}, answersOf(run), headlineOf(run), whyNotLive(run)),
     next &&
       html(
         "p",

@@ -26,6 +26,11 @@ def falsify_entries(page, scope, **ends):
     page.move("append-entries", "falsify", scope, **ends)
 
 
+def falsify_one_proposal(page):
+    page.replica(0, "liar")
+    page.move("pre-prepare", "falsify", to=1)
+
+
 def falsify_one_new_view(page):
     page.replica(1, "liar")
     page.move("new-view", "falsify", to=0)
@@ -47,6 +52,7 @@ OBVIOUS_MOVES = [
         "#own .account",
         "Replicas 1, 2 and 3 decide A.*ends the attack.*Replica 0 decides A",
     ),
+    ("three-f-plus-one", falsify_one_proposal, "#outcome", "Not live.*one more booking, and gets no answer"),
     (
         "new-view-check",
         falsify_one_new_view,
