@@ -192,8 +192,9 @@ function basisOf(mark, copies, group) {
     const answers = held.filter((one) => one.detail === "stored" && one.slot === slot && one.author !== replica),
       holders = answers.filter((one) => storedDigest(one, copies) === digest).map(({ author }) => author);
     const votes = enough(answers.length > 0 ? [replica, ...holders] : []);
-    // A lying leader also counts the followers that stored its other batch. Then no majority is behind this one.
-    return holders.length < answers.length && votes.voters.length < group.quorum ? { voters: [] } : votes;
+    // A lying leader also counts the followers that got its other batch. Then no majority is behind this one.
+    const hasLied = copies.some(({ from, message, lie }) => from === replica && message.slot === slot && isFalse(lie));
+    return hasLied && votes.voters.length < group.quorum ? { voters: [] } : votes;
   }
 
   // The mutant "no-commit" sends no commits, and decides a batch as soon as it has the prepares.
