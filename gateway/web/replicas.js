@@ -7,7 +7,7 @@ function notesOf(model, { id, status, isDown }) {
   const peers = (ids) => model.group.members.filter((member) => ids.includes(member));
   return [
     status.strategy && `It ${playInWords(status.strategy)}`,
-    (status.strategy || status.lies > 0) && deedsInWords(status, model.standingOf(id)),
+    status.strategy && deedsInWords(status, model.standingOf(id)),
     peers(status.cut).length > 0 && `It is cut off from ${replicas(peers(status.cut))}.`,
     peers(status.slow).length > 0 && `It has slow links to ${replicas(peers(status.slow))}.`,
     status.waits_for &&
