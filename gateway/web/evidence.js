@@ -1,6 +1,6 @@
 // The dashboard's evidence panel: shows what a convicted replica signed, and how the group dealt with it.
 import { byId, capital, clock, counted, html, replicas, sentence, shortened, show, uncapital } from "dashboard/dom.js";
-import { ENGINES } from "dashboard/engines.js";
+import { ENGINES, engineOf } from "dashboard/engines.js";
 import { doubleSaleInWords, drawFork } from "dashboard/fork.js";
 import { deedsInWords, nameOf, playInWords } from "dashboard/strategies.js";
 import { batchStyle } from "dashboard/traffic.js";
@@ -137,7 +137,8 @@ function withoutProof(model, strategies) {
   return [html("p", { class: "said" }, title), paragraph(text), ...told, hint && paragraph(hint)];
 }
 
-function contrastOf({ contrast, engine, withStrategy, members }) {
+// `engine` is that under which the lie above was told. The group may have changed it since.
+function contrastOf({ contrast, withStrategy, members }, engine) {
   const isPlayed = members.some(
     ({ id, status }) => withStrategy.includes(id) && nameOf(status.strategy) === contrast?.strategy,
   );
@@ -173,5 +174,5 @@ export function drawEvidence(model, strategies, replay) {
   Object.assign(byId("replay"), { hidden: !topic, onclick: () => replay(topic) });
   if (lie) show(byId("evidence"), drawLie(model, lie));
   else show(byId("evidence"), fork ? drawFork(model.log, fork, model.engine) : withoutProof(model, strategies));
-  show(byId("contrast"), contrastOf(model));
+  show(byId("contrast"), contrastOf(model, engineOf((lie ?? model).group)));
 }

@@ -93,6 +93,7 @@ class Fork(BrowserTest):
         self.browser.click("#anyway")
         self.see("#summary", "Raft with 4")
         self.see("#evidence", "^Replica 0 signed both of these for slot \\d+ of configuration 1.*asks for suite S-12")
+        self.assertNotIn("runs PBFT", self.browser.text("#contrast"))
         wait_until(
             lambda: self.browser.text(".leads h3") == self.browser.text("#target :checked"),
             "the chooser aims at the leader",
