@@ -234,12 +234,7 @@ export class Account {
         copy.message.t < t &&
         (copy.end?.t ?? Infinity) <= t,
     );
-    const senders = idsOf(replies, "from");
-    return {
-      senders,
-      isOfLiars: senders.length > 0 && senders.every((id) => this.isLiar(id)),
-      isFalse: isFalseAnswer(heard, this.log.ofClientsBySlot.get(slot) ?? []),
-    };
+    return { senders: idsOf(replies, "from"), isFalse: isFalseAnswer(heard, this.log.ofClientsBySlot.get(slot) ?? []) };
   }
 
   /**

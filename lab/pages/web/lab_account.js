@@ -240,9 +240,9 @@ function answers(replay) {
     .map((mark) => {
       const { replica: client, booking, answer } = mark,
         name = replay.nameOf(client);
-      const { senders, isOfLiars, isFalse: isUntrue } = replay.sourceOf(mark);
+      const { senders, isFalse: isUntrue } = replay.sourceOf(mark);
       const about = booking && booking !== name ? ` for ${booking}` : "";
-      const source = `${isOfLiars ? "Only " : ""}${replicas(senders)} ${verb(senders, "has", "have")} sent that answer`;
+      const source = `${isUntrue ? "Only " : ""}${replicas(senders)} ${verb(senders, "has", "have")} sent that answer`;
       return {
         t: replay.frameOf(mark),
         kind: "answer",
@@ -250,7 +250,7 @@ function answers(replay) {
         isFalse: isUntrue,
         text:
           `${name} hears ${quoted(answer)}${about}.` +
-          (senders.length > 0 ? ` ${capital(source)}${isOfLiars ? ", and no correct replica" : ""}.` : ""),
+          (senders.length > 0 ? ` ${capital(source)}${isUntrue ? ", and no correct replica" : ""}.` : ""),
       };
     });
 }

@@ -26,6 +26,11 @@ def falsify_entries(page, scope, **ends):
     page.move("append-entries", "falsify", scope, **ends)
 
 
+def falsify_one_reply(page):
+    page.replica(0, "liar")
+    page.move("reply", "falsify", to="desk-1")
+
+
 def falsify_one_proposal(page):
     page.replica(0, "liar")
     page.move("pre-prepare", "falsify", to=1)
@@ -52,6 +57,7 @@ OBVIOUS_MOVES = [
         "#own .account",
         "Replicas 1, 2 and 3 decide A.*ends the attack.*Replica 0 decides A",
     ),
+    ("liar-under-raft", falsify_one_reply, "#own .account", r"Ben hears [^.]*\. Replica 0 has sent that answer\."),
     ("three-f-plus-one", falsify_one_proposal, "#outcome", "Not live.*one more booking, and gets no answer"),
     (
         "new-view-check",

@@ -215,7 +215,7 @@ class Moment {
     isTrue(Number(count) < Number(needed), "that is enough");
     for (const id of numbersIn(ids)) this.shows(id, slot, `${letter} ${count}/${needed} ${kind}s`);
   }
-  hears(name, answer, booking, ids, isOfLiars) {
+  hears(name, answer, booking, ids, isCalledFalse) {
     const { truth, state } = this,
       command = this.commandOf(name, booking),
       answered = truth.answeredAt(command);
@@ -232,7 +232,8 @@ class Moment {
     const { engine, faults } = truth.run.group,
       enough = engine === "pbft" && truth.run.mutant?.name !== "f-replies" ? faults + 1 : 1;
     isTrue(isWithin(numbersIn(ids), senders) && numbersIn(ids).length >= enough, `the senders are ${[...senders]}`);
-    isTrue(Boolean(isOfLiars) === isWithin(numbersIn(ids), truth.liars), "the liars are others");
+    isTrue(Boolean(isCalledFalse) === replies.every(({ lie }) => lie), "the false answers are others");
+    isTrue(!isCalledFalse || isWithin(numbersIn(ids), truth.liars), "a correct replica has sent it");
   }
   disbelieves(name, needed, ids, answer) {
     const command = this.commandOf(name);
