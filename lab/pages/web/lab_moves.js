@@ -75,9 +75,12 @@ function matches(rule, { kind, replica, peer, view, slot }) {
 export function withRule(file, { run, log }, copies, type, move) {
   const [{ from, message }] = copies,
     isEveryVote = move.allSenders && ["prepare", "commit"].includes(message.kind);
+  // "To everybody" must also mean that in the run beside this one, which may have more replicas.
+  const to = [...new Set(copies.map((copy) => copy.to))],
+    isToAll = run.group.members.every((id) => id === from || to.includes(id));
   const rule = {
     from: move.allSenders && !isClient(from) ? undefined : [from],
-    to: [...new Set(copies.map(({ to }) => to))],
+    to: isToAll && move.action !== "falsify" ? undefined : to,
     message: isEveryVote ? [message.kind, "decided-slot"] : message.kind, // that one passes the same votes on
     view: type.has_view ? message.view : undefined,
     slot: type.has_slot && message.slot > 0 ? message.slot : undefined,

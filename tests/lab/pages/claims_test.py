@@ -58,6 +58,12 @@ OBVIOUS_MOVES = [
         "Replicas 1, 2 and 3 decide A.*ends the attack.*Replica 0 decides A",
     ),
     ("liar-under-raft", falsify_one_reply, "#own .account", r"Ben hears [^.]*\. Replica 0 has sent that answer\."),
+    (
+        "liar-under-raft",
+        lambda page: page.move("append-entries", "drop", "receivers"),
+        "#control .account",
+        "loses the pre-prepare from replica 0 to replicas 1, 2 and 3",
+    ),
     ("three-f-plus-one", falsify_one_proposal, "#outcome", "Not live.*one more booking, and gets no answer"),
     (
         "new-view-check",
