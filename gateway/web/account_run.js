@@ -276,11 +276,18 @@ export class Account {
     return { buyers, isCrashTooLate: hasProposed && isDown };
   }
 
-  /** The new views that begin while a buyer waits. One `isCarrying` if it proposes a prepared batch of this topic. */
+  /**
+   * The new views that begin while a buyer waits. One `isCarrying` if it proposes a prepared batch of this topic whose
+   * buyers still wait. Each new view also proposes the slots again that are long decided.
+   */
   newViewsWhileWaiting() {
-    const end = this.run.began + Math.max(...buyersOf(this.run).map(({ to_ms: ms }) => ms ?? Infinity));
-    return newViewsOf(this.log)
-      .filter(({ t }) => t < end)
-      .map((newView) => ({ ...newView, isCarrying: this.slots.some((slot) => carriesOver(newView, slot)) }));
+    const buyers = buyersOf(this.run);
+    return newViewsOf(this.log).flatMap((newView) => {
+      const waiting = buyers.filter(({ to_ms: ms }) => ms === null || newView.t < this.run.began + ms);
+      /** @param {number} slot */
+      const isOpen = (slot) => waiting.some((one) => one.slot === slot) || !buyers.some((one) => one.slot === slot);
+      const isCarrying = this.slots.some((slot) => isOpen(slot) && carriesOver(newView, slot));
+      return waiting.length > 0 ? [{ ...newView, isCarrying }] : [];
+    });
   }
 }

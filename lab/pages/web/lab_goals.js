@@ -20,12 +20,11 @@ function lacksNewPrimary({ run, replay }) {
   const crash = `The crash of replica ${run.group.first} comes too late: it has sent its proposal by then. `;
   return `${isCrashTooLate ? crash : ""}The group answers ${namesOf(buyers)} in view 0, without a new primary.`;
 }
-// Each new view proposes the decided slots again, too. That counts only while a buyer waits.
 function lacksCarriedBatch({ replay }) {
   const newViews = replay.newViewsWhileWaiting();
   if (newViews.some(({ isCarrying }) => isCarrying)) return false;
   return newViews.length > 0
-    ? "No new-view has a prepared batch of the buyers."
+    ? "No new-view has a prepared batch whose buyer still waits."
     : "No new view begins while a buyer waits.";
 }
 function lacksFork({ run }) {
@@ -58,7 +57,7 @@ const GOALS = {
     text: "Make the group replace its primary, and then answer both buyers.",
     lacks: (played) => lacksAnswer(played.run) || lacksNewPrimary(played),
   },
-  "carried-over": { text: "Make a new primary propose a batch of the old one again.", lacks: lacksCarriedBatch },
+  "carried-over": { text: "Make a new primary propose a batch of the old one again, while its buyer waits.", lacks: lacksCarriedBatch },
   fork: { text: "Fork the log: make two correct replicas decide different batches for one slot.", lacks: lacksFork },
   "told-twice": { text: "Make both Ada and Ben hear that they have the suite.", lacks: lacksTwoYeses },
   "fork-without-liar": {

@@ -64,6 +64,12 @@ OBVIOUS_MOVES = [
         "#control .account",
         "loses the pre-prepare from replica 0 to replicas 1, 2 and 3",
     ),
+    (
+        "change-of-view",
+        lambda page: page.move("request", "drop", sender="desk-1", to=0),
+        "#goals .open[data-goal='carried-over']",
+        "while its buyer waits",
+    ),
     ("three-f-plus-one", falsify_one_proposal, "#outcome", "Not live.*one more booking, and gets no answer"),
     (
         "new-view-check",

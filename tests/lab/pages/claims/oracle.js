@@ -47,10 +47,14 @@ class Truth {
       areAnswered = buyers.every(({ to_ms: ms }) => ms !== null),
       bothHave = buyers.every(({ answer }) => answer === "accepted");
     const newViews = this.find("sent", { kind: "new-view" }).filter(({ replica, author }) => replica === author);
+    const isSettled = (slot, t) => {
+      const own = buyers.filter((buyer) => buyer.slot === slot);
+      return own.length > 0 && own.every((buyer) => this.answeredAt(buyer) <= t);
+    };
     const carries = ({ t, lie, slots, digests }) =>
       !lie &&
       buyers.some((buyer) => t < this.answeredAt(buyer)) &&
-      slots.some((s, at) => s > 1 && /[^0]/.test(digests[at]));
+      slots.some((s, at) => s > 1 && !isSettled(s, t) && /[^0]/.test(digests[at]));
     const isDownForAll = (id) => buyers.every(({ slot }) => this.isCrashedAt(id, this.find("executed", { slot })[0]));
     return {
       "outlive-crash": () => areAnswered && run.group.members.some(isDownForAll),
