@@ -4,7 +4,7 @@ import { drawDiagram } from "dashboard/diagram.js";
 import { button, byId, download, html, sentence, shortened, show } from "dashboard/dom.js";
 import { climaxOf, runsOf } from "dashboard/lab_account.js";
 import { judge, textOfGoal } from "dashboard/lab_goals.js";
-import { addEntry, latestOf, linkTo, replaceEntry, stateOf, undone, withVersion } from "dashboard/lab_history.js";
+import { addEntry, latestOf, linkTo, replaceEntry, stateOf, stateOfEntry, undone, withVersion } from "dashboard/lab_history.js";
 import { closeMenu, messageMenu, openMenu, replicaMenu } from "dashboard/lab_menus.js";
 import { withKey } from "dashboard/lab_moves.js";
 import { Pane } from "dashboard/lab_pane.js";
@@ -215,7 +215,10 @@ async function play(state, { t = player.t, isVisit = false, record = isVisit ? r
 const move = (file, t) => play(withVersion(shown, { file, isOwn: latestOf(shown).isOwn }), { t });
 const borrow = (file) => play(withVersion(shown, { file, isOwn: false }));
 const resumed = (one) => stateOf(one, keptVersions(one));
-const begin = (next) => play(resumed(next));
+async function begin(next) {
+  const error = await play(resumed(next));
+  if (error?.isFaultOfFile) play(stateOf(next)); // another version of the program may have kept the moves
+}
 const exerciseNamed = (name) => [FREE_PLAY, ...exercises].find((one) => one.name === name);
 const undo = () => wanted?.versions.length > 1 && play(undone(wanted));
 const nextLesson = () => lessons.find((one) => !one.lesson.goals.some((goal) => hasStar(one, goal))) ?? lessons[0];
@@ -226,7 +229,7 @@ async function followAddress() {
     [name, file] = [address.get("exercise"), address.get("file")];
   const isUnknown = name !== null && !exerciseNamed(name),
     next = exerciseNamed(name ?? opening) ?? (file === null ? nextLesson() : FREE_PLAY);
-  const earlier = history.state ? stateOf(next, history.state) : resumed(next),
+  const earlier = history.state ? stateOfEntry(next) : resumed(next),
     withFile = (text) => withVersion(earlier, { file: text, isOwn: false });
   const isLink = file !== null || next.name === name,
     t = history.state ? player.t : null;

@@ -1,5 +1,6 @@
 // The state of the lab's page, and its entries in the browser's history. An address has only the present file, so that
 // it can be a link. The entry has the earlier files too, so Undo works after Back, Forward and a reload.
+import { lastReset } from "dashboard/lab_progress.js";
 
 /**
  * @typedef {{ name: string, start: string, lesson?: { question: string } }} Exercise `start` is its first file.
@@ -14,15 +15,15 @@ const MAX_VERSIONS = 200; // browsers limit the size of an entry
 export const latestOf = ({ versions }) => versions[versions.length - 1];
 
 /**
- * Goes on with stored `versions`, unless they are of an exercise that began otherwise.
+ * Goes on with stored `versions`, unless they are damaged, or of an exercise that began otherwise.
  * @param {Exercise} exercise
  * @param {Version[]} versions
  * @returns {State}
  */
-export const stateOf = (exercise, versions = []) => ({
-  exercise,
-  versions: versions[0]?.file === exercise.start ? versions : [{ file: exercise.start, isOwn: true }],
-});
+export function stateOf(exercise, versions = []) {
+  const isUsable = versions[0]?.file === exercise.start && versions.every((one) => typeof one?.file === "string");
+  return { exercise, versions: isUsable ? versions : [{ file: exercise.start, isOwn: true }] };
+}
 
 /** @param {State} state @param {Version} version @returns {State} */
 export function withVersion(state, { file, isOwn }) {
@@ -44,10 +45,24 @@ export function linkTo(state) {
 }
 
 /** @param {State} state */
-export const replaceEntry = (state) => history.replaceState(state.versions, "", linkTo(state));
+const entryOf = ({ versions }) => ({ versions, reset: lastReset() });
+
+/**
+ * The state in the present entry. Moves from before a reset of the progress earn no star any more.
+ * @param {Exercise} exercise
+ * @returns {State}
+ */
+export function stateOfEntry(exercise) {
+  const state = stateOf(exercise, history.state.versions);
+  if (history.state.reset === lastReset()) return state;
+  return { exercise, versions: state.versions.map(({ file }, at) => ({ file, isOwn: at === 0 })) };
+}
+
+/** @param {State} state */
+export const replaceEntry = (state) => history.replaceState(entryOf(state), "", linkTo(state));
 
 /** Adds no entry that equals the present one, because Back would then seem to do nothing. @param {State} state */
 export function addEntry(state) {
   if (linkTo(state) === location.href) replaceEntry(state);
-  else history.pushState(state.versions, "", linkTo(state));
+  else history.pushState(entryOf(state), "", linkTo(state));
 }

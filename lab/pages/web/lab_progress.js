@@ -2,7 +2,8 @@
 /** @import { Exercise, State, Version } from "dashboard/lab_history.js" */
 
 const PREFIX = "breakwater-lab-",
-  GOALS_KEY = `${PREFIX}goals`;
+  GOALS_KEY = `${PREFIX}goals`,
+  RESET_KEY = `${PREFIX}reset`;
 
 /** A browser may refuse to store anything. The progress then lasts as long as the page. @type {Map<string, any[]>} */
 const unsaved = new Map();
@@ -52,9 +53,13 @@ export function keepProgress({ exercise, versions }, metGoals) {
   save(movesKeyOf(exercise), versions);
 }
 
+/** When the progress was last reset, or 0. @returns {number} */
+export const lastReset = () => load(RESET_KEY)[0] ?? 0;
+
 export function resetProgress() {
   unsaved.clear();
   try {
     for (const key of Object.keys(localStorage)) if (key.startsWith(PREFIX)) localStorage.removeItem(key);
   } catch {} // then it has stored nothing
+  save(RESET_KEY, [Date.now()]);
 }

@@ -103,6 +103,22 @@ class InChromium(MainPath, LabTest):
         page = Page(self.browser, self.lab.url)
         self.assertEqual((page.file(), page.stars()), (start, 0))
 
+    def test_moves_from_before_a_reset_earn_no_star(self):
+        _, won, _ = self.crash(2, 3)
+        self.page.click("#reset", "#confirm-reset")
+        self.page.navigate("back")
+        self.page.click("#undo")
+        self.assertEqual((self.page.file(), self.page.stars()), (won, 0))
+
+    def test_a_lesson_whose_kept_moves_are_damaged_opens_at_its_start(self):
+        start = self.page.file()
+        for damaged in (None, {"file": "replicas = 'many'", "isOwn": True}):
+            self.page.choose("change-of-view")
+            kept = json.dumps([{"file": start, "isOwn": True}, damaged])
+            self.browser.run("localStorage.setItem('breakwater-lab-moves normal-slot', arguments[0])", kept)
+            self.page.choose("normal-slot")
+            self.assertEqual((self.title(), self.page.file()), ("A normal slot", start))
+
     @full_tier
     def test_each_lesson_from_a_file_has_its_own_progress(self):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "lesson.toml"
