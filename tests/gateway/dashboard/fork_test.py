@@ -9,6 +9,22 @@ from gateway.dashboard.case import BrowserTest
 from rig import full_tier, wait_until
 
 BOTH_BUYERS = r"^Ada-(\d+) and Ben-\1 both have suite S-12\.$|^Ben-(\d+) and Ada-\2 both have suite S-12\.$"
+# Returns the buyer on each side of a fork, before and after the bookings are reported.
+BOOK_AFTER_THE_FORK = """
+const modules = ["message_log", "account_sales"].map((name) => import(`dashboard/${name}.js`));
+Promise.all(modules).then(([{MessageLog}, {Sales}]) => {
+  const log = new MessageLog(true), sales = new Sales(log), common = {t: 1, n: 1, slot: 1, view: 1};
+  const buyers = () => sales.fork.sides.map(({sale}) => sale?.booking ?? null);
+  for (const [replica, digest] of ["aa", "bb"].entries()) {
+    log.add({...common, replica, digest, type: "quorum", kind: "committed"});
+    log.add({...common, replica, digest, type: "executed", what: [], commands: 1});
+  }
+  const before = buyers();
+  for (const [replica, booking] of ["Ada", "Ben"].entries())
+    sales.add({...common, replica, booking, voyage: "V", suite: "S-12", state: "held", until: 0});
+  return [before, buyers()];
+}).then(arguments[0], (error) => arguments[0](error.stack));
+"""
 
 
 def replicas_in(words):
@@ -69,6 +85,12 @@ class Fork(BrowserTest):
         self.start_dashboard("--play", recording)
         self.browser.open(self.dashboard)
         self.see("#evidence", re.escape(live))
+
+    def test_a_double_sale_is_found_if_its_booking_arrives_last(self):
+        self.start_dashboard("--play", self.simulate("--seed", 3, "--profile", "calm"))
+        self.browser.open(self.dashboard)
+        sides = self.browser.call("/execute/async", {"script": BOOK_AFTER_THE_FORK, "args": []})
+        self.assertEqual(sides, [[None, None], ["Ada", "Ben"]])
 
     @full_tier
     def test_a_follower_gets_elected_before_the_buyers_ask(self):
