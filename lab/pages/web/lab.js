@@ -4,7 +4,16 @@ import { drawDiagram } from "dashboard/diagram.js";
 import { button, byId, download, html, sentence, shortened, show } from "dashboard/dom.js";
 import { climaxOf, runsOf } from "dashboard/lab_account.js";
 import { judge, textOfGoal } from "dashboard/lab_goals.js";
-import { addEntry, latestOf, linkTo, replaceEntry, stateOf, stateOfEntry, undone, withVersion } from "dashboard/lab_history.js";
+import {
+  addEntry,
+  latestOf,
+  linkTo,
+  replaceEntry,
+  stateOf,
+  stateOfEntry,
+  undone,
+  withVersion,
+} from "dashboard/lab_history.js";
 import { closeMenu, messageMenu, openMenu, replicaMenu } from "dashboard/lab_menus.js";
 import { withKey } from "dashboard/lab_moves.js";
 import { Pane } from "dashboard/lab_pane.js";

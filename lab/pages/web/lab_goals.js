@@ -57,7 +57,10 @@ const GOALS = {
     text: "Make the group replace its primary, and then answer both buyers.",
     lacks: (played) => lacksAnswer(played.run) || lacksNewPrimary(played),
   },
-  "carried-over": { text: "Make a new primary propose a batch of the old one again, while its buyer waits.", lacks: lacksCarriedBatch },
+  "carried-over": {
+    text: "Make a new primary propose a batch of the old one again, while its buyer waits.",
+    lacks: lacksCarriedBatch,
+  },
   fork: { text: "Fork the log: make two correct replicas decide different batches for one slot.", lacks: lacksFork },
   "told-twice": { text: "Make both Ada and Ben hear that they have the suite.", lacks: lacksTwoYeses },
   "fork-without-liar": {

@@ -75,7 +75,8 @@ function matches(rule, { kind, replica, peer, view, slot }) {
 export function withRule(file, { run, log }, copies, type, move) {
   const [{ from, message }] = copies,
     isEveryVote = move.allSenders && ["prepare", "commit"].includes(message.kind);
-  // "To everybody" must also mean that in the run beside this one, which may have more replicas.
+  // "To everybody" must also mean that in the run beside this one, which may have more replicas. A lie keeps its
+  // receivers, because without them it goes to only half of the replicas.
   const to = [...new Set(copies.map((copy) => copy.to))],
     isToAll = run.group.members.every((id) => id === from || to.includes(id));
   const rule = {
