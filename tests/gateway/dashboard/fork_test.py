@@ -47,10 +47,6 @@ class Fork(BrowserTest):
         self.see("#no-proof", f"^Nobody can be convicted.*Replica {liar} can deny")
         self.see_in_tab("log", "#news", "Ada is accepted, and Ben is accepted")
         self.see_in_tab("messages", "#double-sale, #topic :checked", "both have suite S-12.*decided twice$")
-        self.browser.click("#tab-messages")
-        self.see("#diagram .mark", "committed")
-        self.assertEqual([mark for mark in self.browser.texts("#diagram .mark") if re.search(r"by \d, \d$", mark)], [])
-        self.browser.click("#tab-overview")
 
         audit = self.cluster.ask("audit", expect=1)
         (sale,) = audit["double_sold"]

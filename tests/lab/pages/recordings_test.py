@@ -134,6 +134,15 @@ class Recordings(BrowserTest):
         )
         self.assertEqual(self.browser.complaints(), [])
 
+    def test_a_lying_leader_of_raft_is_not_credited_with_a_short_majority(self):
+        self.open_report(
+            "engine = 'raft'\nreplicas = 4\nbyzantine = [0]\nslots = 6\n"
+            "rule = [{to = [2, 3], message = 'append-entries', slot = 5, action = 'equivocate'}]"
+        )
+        self.see("#diagram", "A majority is 3.*Agreement broke")
+        leader = [mark for mark in self.browser.texts("#diagram .mark") if mark.startswith("Replica 0")]
+        self.assertEqual(leader, ["Replica 0: committed A"])
+
     def test_a_report_sets_the_runs_with_and_without_a_mutant_side_by_side(self):
         run_program(
             "scenario",
