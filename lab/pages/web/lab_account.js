@@ -78,12 +78,16 @@ function refusals(replay) {
   const refused = replay.copies.filter(
     ({ status, why, to }) => status === "refused" && REFUSED_LIES.test(why) && !replay.isLiar(to),
   );
-  const blamed = refused.map((copy) => ({ ...copy, from: copy.signer ?? copy.from })); // others may have forwarded it
-  return groupsOf(blamed, ({ t, from, message, why }) => [t, from, message.kind, why]).map((copies) => {
-    const [{ t, from, message, why }] = copies,
-      ids = idsOf(copies, "to");
-    const what = `the ${message.kind} of ${replay.nameOf(from)}`;
-    const text = `${capital(replicas(ids))} ${verb(ids, "refuses")} ${what}: ${refusalInWords(why)}.`;
+  const blamedBy = ({ signer, from }) => signer ?? from; // others may have forwarded it
+  const keyOf = (copy) => [copy.t, blamedBy(copy), blamedBy(copy) === copy.from, copy.message.kind, copy.why];
+  return groupsOf(refused, keyOf).map((copies) => {
+    const [{ t, message, why }] = copies,
+      blamed = blamedBy(copies[0]),
+      ids = idsOf(copies, "to"),
+      senders = idsOf(copies, "from");
+    const what = `the ${message.kind} of ${replay.nameOf(blamed)}`,
+      way = senders.includes(blamed) ? "" : ` ${capital(replicas(senders))} passed it on.`;
+    const text = `${capital(replicas(ids))} ${verb(ids, "refuses")} ${what}: ${refusalInWords(why)}.${way}`;
     return { t, kind: "refusal", check: `refused ${message.kind}`, text };
   });
 }

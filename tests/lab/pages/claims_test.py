@@ -77,6 +77,7 @@ OBVIOUS_MOVES = [
         "#missing",
         "The new-view to replica 0 has the empty batch . there. The new-view to replicas 2 and 3 has A there again",
     ),
+    ("new-view-check", falsify_one_new_view, "#control .account", "2 and 3 refuse [^.]*. Replica 0 passed it on"),
     ("raft-stale-leader", remove("raft-commits-in-minority"), "#own .fork", "A by replica 0, and the empty batch B"),
     ("raft-figure-8", remove("raft-commits-prior-term"), "#own .fork", "Slot 65 .* the empty batch B by replica 2"),
     ("false-reply", remove("f-replies"), "#own .now", "Only replica 3 has sent that answer"),
