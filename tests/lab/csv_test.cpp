@@ -63,8 +63,8 @@ BOOST_AUTO_TEST_CASE(quotes_and_backslashes_keep_their_meaning) {
 BOOST_AUTO_TEST_CASE(random_records_are_read_as_they_were_written) {
   const Cells pieces = {"a", "\u00E9", "\U0001F6A2", ",", ";", "\"", "\n", "\r\n", " "};
   const testing::Scratch scratch;
-  for (const char* const line_end : {"\n", "\r\n", "\r"}) {
-    std::mt19937 random(7);
+  for (unsigned seed = 0; const char* const line_end : {"\n", "\r\n", "\r"}) {
+    std::mt19937 random(++seed);
     std::vector<CsvRecord> written;
     std::string text;
     for (std::size_t line = 1; text.size() < 8 * InputBlocks::kBlockBytes; ++line) {

@@ -2,7 +2,7 @@
 
 import breakwater
 from gateway.api.case import SharedApiTest
-from rig import Gateway
+from rig import Gateway, free_port
 
 DOTS = (".", "..")
 
@@ -65,7 +65,7 @@ class DotNames(SharedApiTest):
             self.assertIn("refused", book(command, "..", 1).stdout)  # by the group, which has no such thing
 
     def test_the_python_library_does_not_send_them(self):
-        site = breakwater.Client("http://127.0.0.1:0", timeout_s=0)  # an attempt would end in NotSent
+        site = breakwater.Client(f"http://127.0.0.1:{free_port()}", timeout_s=0)  # an attempt would end in NotSent
         for call, names in (
             (site.cancel, (*DOTS, "", "a/../b")),
             (site.receipt, DOTS),
