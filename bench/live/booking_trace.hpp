@@ -42,8 +42,8 @@ class Trace {
   const std::deque<std::string>& classes() const { return classes_; }
   // Each voyage with each of its classes, sorted.
   std::vector<std::pair<std::string, std::string>> classes_by_voyage() const;
-  // If the file was reordered, and a booking is now confirmed or cancelled just before it is reserved: a sentence that
-  // names the first such pair of lines. Otherwise empty.
+  // If a line must fail, but would succeed after a later line of its day: a sentence that names the first such pair.
+  // Otherwise empty. Where the order of that day is not the author's own, the constructor throws the sentence instead.
   const std::string& doubt_about_order() const { return doubt_about_order_; }
 
  private:
