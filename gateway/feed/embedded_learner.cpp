@@ -142,7 +142,6 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   }
 
   void open_files() {
-    events_.wait();
     const StoreIdentity identity = store_identity(cluster_.config, kSelf);
     if (!files_.reopen(identity)) {
       events_ = {};
@@ -175,7 +174,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
     if (!slot.checkpoint_due) return;
     // Once the store has saved this checkpoint, the learner cannot produce the earlier events again.
-    write_journal(false);
+    write_journal();
     files_.journal().sync();
   }
 
@@ -195,8 +194,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         throw UserError(journal_file().string() + " was deleted or replaced; it is filled again");
     }
 
-    // The journal must have every executed slot at the moment when the learner says that it has caught up.
-    write_journal(keeps_running_ && sync_.status().has_caught_up);
+    write_journal();
     compare_with_reconfiguration(reconfigurator);
     update_status(reconfigurator, now);
     save_settings();
@@ -212,10 +210,9 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     return keys == keys_ && reconfigurator.chain().named(latest.config.chain().latest().name) != nullptr;
   }
 
-  void write_journal(bool may_overlap) {
+  void write_journal() {
     const std::uint64_t retention = cluster_.config.protocol.archive_retention;
-    if (!events_.write(files_.journal(), replica_->executed().value, retention, published_.names(), may_overlap))
-      return;
+    if (!events_.write(files_.journal(), replica_->executed().value, retention, published_.names())) return;
     sync_.on_advance(Clock::now());
     if (fault_ != Fault::diverged) fault_ = Fault::none;
   }
@@ -234,11 +231,10 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
   // Gives up a log that the group contradicts. It tells readers first, as a write may fail. follow() then restarts.
   [[noreturn]] void discard_history() {
-    files_.discard_history(events_.last_offered());
+    files_.discard_history(events_.span().last);
     fault_ = Fault::diverged;
     clear_state();
 
-    events_.wait();
     files_.save_discarded_history();
     fault_on_error_ = Fault::diverged;
     throw UserError(fmt::format(
