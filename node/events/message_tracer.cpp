@@ -43,11 +43,19 @@ void MessageTracer::trace_unsampled(Topic topic) {
   if (traced_in_second_++ < kMaxUnsampledTopicsPerSecond) trace(topic);
 }
 
+// A new view votes again on every slot since the checkpoint. Those events would fill a live replica's buffer, and push
+// out the ones that explain the view change. The last slots are exempt, because other replicas may still need them.
+bool MessageTracer::repeats_old_slot(const Record& record) const {
+  constexpr std::uint64_t kRecentSlots = 4;
+  return !traces_all_ && record.view >= changed_to_view_ && record.topic.number + kRecentSlots <= executed_at_change_;
+}
+
 void MessageTracer::clear() {
   traced_.clear();
   traced_order_.clear();
   untraced_.clear();
   led_view_.reset();
+  executed_ = changed_to_view_ = executed_at_change_ = 0;
 }
 
 void MessageTracer::sent_with_fault(ReplicaId to, const Message& message, const std::string& lie,
@@ -70,6 +78,7 @@ void MessageTracer::refused(const Message& message, RejectReason reason) {
 }
 
 void MessageTracer::executed(const Committed& slot) {
+  executed_ = slot.sequence.value;
   add({.type = Type::quorum,
        .peer = self_,
        .kind = "committed",
@@ -112,6 +121,10 @@ void MessageTracer::add(Record record, const Message& message) {
   record.topic = {Topic::Kind::view_change, record.view};
   if (meaning.is_about_view_change) {
     if (is_sent) trace_unsampled(record.topic);
+    if (is_sent && record.view > changed_to_view_) {
+      changed_to_view_ = record.view;
+      executed_at_change_ = executed_;
+    }
     add_quorum(meaning.quorum, record);
     return add(std::move(record));
   }
@@ -122,6 +135,7 @@ void MessageTracer::add(Record record, const Message& message) {
   if (first > last) return;
   for (std::uint64_t before = std::min<std::uint64_t>(last - first, kMaxSlotsPerMessage - 1) + 1; before-- > 0;) {
     record.topic = {Topic::Kind::slot, last - before};
+    if (repeats_old_slot(record)) continue;
     if (meaning.batch_at != nullptr) record.digest = meaning.batch_at(message, last - before).digest;
     if (record.is_lie() && (!lie_traced_at_ || clock_() - *lie_traced_at_ >= kMinMsBetweenLies)) {
       lie_traced_at_ = clock_();

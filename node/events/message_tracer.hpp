@@ -81,6 +81,7 @@ class MessageTracer {
   void add(Record record);
   void add_quorum(std::string_view kind, const Record& cause);
   void trace_unsampled(Topic topic);
+  bool repeats_old_slot(const Record& record) const;
   bool is_news(const Record& record, const Extra& extra, EmittedOfPeer& emitted) const;
   void emit(const Record& record, Emitted& emitted) const;
 
@@ -93,6 +94,8 @@ class MessageTracer {
   std::deque<Record> untraced_;  // the latest records, in case their topic is traced later
   std::optional<std::uint64_t> led_view_, lie_traced_at_;
   std::uint64_t second_ = 0, traced_in_second_ = 0;  // limits trace_unsampled()
+  std::uint64_t executed_ = 0;
+  std::uint64_t changed_to_view_ = 0, executed_at_change_ = 0;  // of this replica's latest view change
 };
 
 }  // namespace breakwater::events

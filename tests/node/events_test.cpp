@@ -99,6 +99,20 @@ BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_has_its_earlier_messages_but_no_
   BOOST_TEST(emitted == (Texts{"arrived", "refused", "arrived"}));
 }
 
+BOOST_AUTO_TEST_CASE(a_new_view_adds_no_events_to_old_slots) {
+  Numbers slots;
+  MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& e) { slots.push_back(e.number("slot")); });
+  for (std::uint64_t slot = 1; slot <= 30; ++slot) {
+    tracer.trace({Topic::Kind::slot, slot});
+    tracer.executed({SequenceNumber(slot), ViewNumber(1), nullptr, false});
+  }
+  tracer.sent(kTwo, raft::RequestVote(kOne, ViewNumber(2), false, SequenceNumber(30), ViewNumber(1)));
+  slots.clear();
+  for (std::uint64_t slot = 1; slot <= 30; ++slot) tracer.arrived(kTwo, append_of(kTwo, 2, slot), std::nullopt);
+  tracer.arrived(kTwo, append_of(kTwo, 1, 9), std::nullopt);  // a late message of the old view
+  BOOST_TEST(slots == (Numbers{27, 28, 29, 30, 9}));
+}
+
 BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_tells_what_was_proposed_and_executed) {
   Texts emitted;
   Tracer tracer(
