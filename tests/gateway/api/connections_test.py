@@ -97,6 +97,7 @@ class Connections(SharedApiTest):
         for number in range(30):  # their events have 2 MB
             self.cluster.open(f"long-{number}", "x" * 58, 1000)
         self.start_gateway("--timeout", 60)
+        self.slot = max(replica["executed"] for replica in self.cluster.ask("status")["replicas"])
         self.read(200, "/v1/voyages")
         streams = [self.connect() for _ in range(200)]
         for stream in streams:
