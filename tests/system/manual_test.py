@@ -32,8 +32,8 @@ ELSEWHERE = {
 }
 # What stands in for the files that only those commands make, and for the longest benchmark.
 STAND_INS = {
+    "build/release": str(BUILD),  # first, because the next one contains it
     "/tmp/examples/counter": str(BUILD / "tests/counter"),
-    "build/release": str(BUILD),
     "--vary fault": "--vary fault=crash,silent",
     "export PATH=$PWD/": "export PATH=",
     "https://git.example/breakwater.git": ROOT.as_uri(),
