@@ -12,11 +12,12 @@
 namespace breakwater::sim {
 
 audit::AuditedGroup audited_group(const Cluster& world) {
-  if (world.options().may_change)
-    return {world.group().history(), world.group().roster().clients(), &world.group().crypto()};
   const GroupEngine& engine = world.group().engine();
-  audit::AuditedGroup group({world.group().roster(), engine.descriptor.proofs, world.group().execution_settings()},
-                            engine.checker);
+  audit::AuditedGroup group =
+      world.options().may_change
+          ? audit::AuditedGroup(world.group().history(), world.group().roster().clients(), &world.group().crypto())
+          : audit::AuditedGroup({world.group().roster(), engine.descriptor.proofs, world.group().execution_settings()},
+                                engine.checker);
   group.replay_with(world.options().own_service.make);
   return group;
 }
