@@ -179,6 +179,12 @@ HttpResponse clock_response(std::uint64_t seconds, std::string_view direction) {
   return unavailable("clock", clock_advice(seconds, direction));
 }
 
+HttpResponse default_deadline_response() {
+  return unavailable("clock",
+                     "this attempt waited too long, or the gateway's clock is wrong, so it did nothing; try again, and "
+                     "if that fails too, run 'breakwater doctor' on the gateway's host");
+}
+
 HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_ahead_s) {
   const std::string reason(name_of(answer.error));
   const std::string advice =
@@ -200,7 +206,7 @@ HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_a
     case ErrorCode::deadline_passed:
       return problem(
           412, reason,
-          fmt::format("the Breakwater-Deadline has passed, and {}; {}",
+          fmt::format("the call's deadline has passed, and {}; {}",
                       answer.call.idempotency_key.empty() ? "this attempt did nothing"
                                                           : "no attempt with this key and deadline has executed",
                       advice));

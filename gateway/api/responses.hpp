@@ -26,6 +26,8 @@ HttpResponse write_response(const booking::Command& command, bool has_key, const
                             std::string_view owner, std::uint64_t slot);
 // The answer to a request that has no result. `time_ahead_s` is from GroupTime::seconds_ahead_of().
 HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_ahead_s = 0);
+// 503 for an attempt whose caller gave no deadline, if the group has refused the one that the gateway gave it.
+HttpResponse default_deadline_response();
 // 503 for a gateway whose clock is far from the group's agreed time. `direction` is "ahead of" or "behind".
 HttpResponse clock_response(std::uint64_t seconds, std::string_view direction);
 

@@ -141,6 +141,7 @@ class WriteHandler {
     }
     Write write{command_of(call), identity_of(call.request), &context_.writer, sender != Sender::desk, call.respond};
     if (booking::makes_dot_name(write.command)) throw BadRequest(booking::kDotNameRefusal);
+    if (!write.identity.deadline) set_default_deadline(write);
     if (context_.server.reserve_connection()) return send(std::move(write));
     write.outcome = WriteOutcome::not_sent;
     finish(write, overloaded_response());
@@ -172,7 +173,16 @@ class WriteHandler {
     HttpServer::Respond respond;
     HttpResponse refusal = {};  // the desk's refusal, once the write has escalated
     WriteOutcome outcome = {};  // of its latest call
+    bool has_default_deadline = false;
   };
+
+  // Without a deadline, a Byzantine replica could hold an attempt back until the group has forgotten its key, and then
+  // have it executed a second time.
+  void set_default_deadline(Write& write) const {
+    write.identity.deadline =
+        group_time().default_deadline(kSystemClocks.wall_time(), !write.identity.idempotency_key.empty());
+    write.has_default_deadline = true;
+  }
 
   using AnswerHandler = void (WriteHandler::*)(Write, const Client::Answer&) const;
 
@@ -199,6 +209,19 @@ class WriteHandler {
     write.respond(std::move(response));
   }
 
+  // If the group refuses the default deadline, the caller has nothing to correct, and its next attempt gets a new one.
+  // But a key remembers deadline_passed, so that refusal is final.
+  void fail(Write write, const Client::Answer& answer) const {
+    const bool may_try_again = answer.error == ErrorCode::deadline_too_far ||
+                               (answer.error == ErrorCode::deadline_passed && write.identity.idempotency_key.empty());
+    if (write.has_default_deadline && may_try_again) {
+      write.outcome = WriteOutcome::not_sent;
+      return finish(write, default_deadline_response());
+    }
+    const std::uint64_t ahead_s = group_time().seconds_ahead_of(kSystemClocks.wall_time());
+    finish(write, mark_repeat(failure_response(answer, ahead_s), answer.is_repeat));
+  }
+
   // Retries a write as the operator. A desk's gateways may have different operators, or none, so a no-op call first
   // records this gateway's operator under the idempotency key. Other gateways then find the key reused, and answer 422.
   void escalate(Write write, HttpResponse refusal) const {
@@ -214,7 +237,7 @@ class WriteHandler {
       return finish(write, problem(422, std::string(name_of(answer.error)),
                                    "a gateway with another --operator got this call first; ask it for the outcome"));
     }
-    if (!answer.result()) return finish(write, failure_response(answer, time_ahead_s()));
+    if (!answer.result()) return fail(std::move(write), answer);
     send_as_operator(std::move(write));
   }
   void send_as_operator(Write write) const {
@@ -227,7 +250,7 @@ class WriteHandler {
   // Two refusals lead to another call. The group remembers them by idempotency key, so all retries take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
     const std::optional<booking::Result> result = answer.result();
-    if (!result) return finish(write, mark_repeat(failure_response(answer, time_ahead_s()), answer.is_repeat));
+    if (!result) return fail(std::move(write), answer);
     if (result->reason == booking::Reason::not_permitted && write.may_escalate) {
       HttpResponse refusal = mark_repeat(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
       return escalate(std::move(write), std::move(refusal));
@@ -252,9 +275,7 @@ class WriteHandler {
     });
   }
 
-  std::uint64_t time_ahead_s() const {
-    return context_.read_replica.learner().progress().time.seconds_ahead_of(kSystemClocks.wall_time());
-  }
+  feed::GroupTime group_time() const { return context_.read_replica.learner().progress().time; }
 
   std::optional<std::string> owner_name(const booking::Result& result) const {
     const ClientId owner = owner_in(result).value_or(context_.writer_id);

@@ -1,6 +1,7 @@
-// Compares the group's agreed time with this host's clock, to tell whether the group takes calls with a deadline.
+// Compares the group's agreed time with this host's clock, to tell which deadlines the group takes.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 
 #include "core/ids.hpp"
@@ -22,6 +23,13 @@ struct GroupTime {
   std::uint64_t seconds_behind(AgreedTime clock, std::chrono::microseconds age) const {
     const auto allowed_us = idempotency_window_us / 2 + 2 * max_clock_skew_us + static_cast<std::uint64_t>(age.count());
     return clock > agreed.plus(allowed_us) ? (clock.value - agreed.value) / 1'000'000 : 0;
+  }
+  // A deadline a minute ahead, also if agreed time is ahead of `clock`. A call with a key gets at most half the window,
+  // if that is known.
+  std::chrono::sys_time<std::chrono::microseconds> default_deadline(AgreedTime clock, bool has_key) const {
+    std::uint64_t ahead_us = 60'000'000;
+    if (has_key && idempotency_window_us > 0) ahead_us = std::min(ahead_us, idempotency_window_us / 2);
+    return std::chrono::sys_time(std::chrono::microseconds(std::max(clock, agreed).plus(ahead_us).value));
   }
   bool operator==(const GroupTime&) const = default;
 };

@@ -403,6 +403,17 @@ class Requests(TwoGateways):
 
 
 class Memory(ApiTest):
+    def test_an_attempt_without_a_deadline_cannot_execute_long_after_its_504(self):
+        self.cluster.launch("--engine", "raft", settings={"idempotency_window": 4})
+        self.start_gateway("--timeout", 3)  # longer than the default deadline, which is half that window
+        wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", ANY)[0] < 300, "it books")
+        self.read(200, "/v1/bookings/1")
+        with self.cluster.paused(0, 1, 2):
+            self.assertEqual(self.put(504, 2, key="held"), "unknown")
+        wait_until(lambda: "held" in self.cluster.run("log", "--id", 0).stdout, "the attempt has a slot")
+        wait_until(lambda: self.exchange("PUT", "/v1/bookings/3", ANY)[0] < 300, "it books again")
+        self.read(404, "/v1/bookings/2")
+
     @full_tier
     def test_a_key_outlives_restarts_and_changes_and_a_full_table_until_its_window_ends(self):
         def expect_first_answer():
@@ -433,7 +444,7 @@ class Memory(ApiTest):
         self.assertEqual(self.read(200, "/v1/bookings/2")["state"], "confirmed")
         self.call(200, "DELETE", "/v1/bookings/2", Idempotency_Key="cancel")
         expect_first_answer()
-        self.cluster.change("--engine", "pbft", "--add", "127.0.0.1", "--set", "idempotency_window=1")
+        self.cluster.change("--engine", "pbft", "--add", "127.0.0.1", "--set", "idempotency_window=4")
         expect_first_answer()
         self.cluster.stop()
         self.cluster.start()
@@ -446,7 +457,12 @@ class Memory(ApiTest):
         self.start_gateway("--as", "desk-2")  # it has a share of its own, and its records get the new window
         made = self.put(201, 3, key="first")
         self.call(200, "DELETE", "/v1/bookings/3")
-        wait_until(lambda: self.put(201, 3, key="first") != made, "the key is forgotten")
+        again = "PUT", "/v1/bookings/3", ANY
+        wait_until(  # a repeat with a new deadline would renew the key
+            lambda: self.exchange(*again, Idempotency_Key="first", Breakwater_Deadline=deadline)[0] == 410,
+            "the key is forgotten",
+        )
+        self.assertNotEqual(self.put(201, 3, key="first"), made)
         self.assertEqual(
             self.call(410, "PUT", "/v1/bookings/4", ANY, Idempotency_Key="old", Breakwater_Deadline=deadline),
             "call_too_old",
