@@ -22,6 +22,8 @@ bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t
          marks_configuration(data_dir / kMutantMark, configuration);
 }
 
-std::string lies_in_words(std::uint64_t lies) { return lies == 0 ? "never lied" : "lied " + plural(lies, "time"); }
+std::string lies_in_words(std::uint64_t lies) {
+  return lies == 0 ? "never broke the protocol" : "broke the protocol " + plural(lies, "time");
+}
 
 }  // namespace breakwater

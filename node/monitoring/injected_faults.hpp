@@ -18,7 +18,7 @@ bool marks_configuration(const std::filesystem::path& mark, std::uint32_t config
 // Whether either of the two files in `data_dir` holds this configuration number.
 bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration);
 
-// "never lied", "lied 1 time", "lied 12 times".
+// Such as "broke the protocol 12 times". It does not say "lied", because withheld and delayed messages count too.
 std::string lies_in_words(std::uint64_t lies);
 
 }  // namespace breakwater

@@ -34,7 +34,11 @@ function drawVerdict() {
     !engine.signs || group.members.length <= 3 * group.faults
       ? `${number(group.faults)} ${group.faults === 1 ? "crash" : "crashes"}, but no liar. `
       : `${counted(group.faults, "liar")}. `,
-    liars.map(([id, lies]) => `Replica ${id} ${lies > 0 ? `lied ${counted(lies, "time")}` : "never lied"}. `),
+    liars.map(([id, lies]) =>
+      lies > 0
+        ? `Replica ${id} broke the protocol ${counted(lies, "time")}. `
+        : `Replica ${id} never broke the protocol. `,
+    ),
     liars.length === 0 && "No replica lies here. ",
     `The run ended at slot ${number(verdict.executed)}, in ${engine.viewWord} ${verdict.view}. `,
     html(
