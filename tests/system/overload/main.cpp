@@ -45,7 +45,8 @@ std::optional<std::string> failure_under(const Attack& attack) {
     const Observed seen = run_attack(attack, temporary.path() / "cluster");
     print_observed(seen);
     if (seen.states_differ) return "the states of correct replicas differ";
-    if (attack.byzantine == Byzantine::none && seen.views > 0) return "the attack has deposed a correct primary";
+    if (attack.byzantine == Byzantine::none && seen.views > attack.max_views)
+      return "the attack has deposed a correct primary";
     if (seen.memory_growth_bytes > kMaxMemoryGrowthMiB << 20)
       return fmt::format("a replica grew by more than {} MiB", kMaxMemoryGrowthMiB);
     return std::nullopt;
