@@ -126,7 +126,7 @@ class MetricsWriter : PrometheusWriter {
     begin("view_changes_total", "counter",
           "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     for (const auto& [id, report] : group_.reports) {
-      for (std::uint8_t i = 0; i <= std::to_underlying(ViewChangeReason::election); ++i) {
+      for (std::uint8_t i = 0; i <= std::to_underlying(kLastViewChangeReason); ++i) {
         const auto cause = static_cast<ViewChangeReason>(i);
         put(fmt::format("{},{}", of(id), label("cause", label_of(cause))), figure_of(report.view_changes, cause));
       }

@@ -150,7 +150,7 @@ class Trace::Reader {
   void read_stay(Row& row) {
     expect_not_cancelled();
     row.id = static_cast<std::uint32_t>(trace_.size() + 1);
-    row.voyage = dates_.add_day(record_.cells[*columns_.arrival], "arrival", record_.line);
+    row.arrival = dates_.add_day(record_.cells[*columns_.arrival], "arrival", record_.line);
     if (columns_.departure) {
       row.departure = dates_.add_day(record_.cells[*columns_.departure], "departure", record_.line);
       return;
@@ -182,7 +182,7 @@ class Trace::Reader {
 
   void count_nights() {
     for (Row& row : trace_.rows_) {
-      const std::chrono::sys_days arrival = trace_.days_[row.voyage], departure = trace_.days_[row.departure];
+      const std::chrono::sys_days arrival = trace_.days_[row.arrival], departure = trace_.days_[row.departure];
       if (departure <= arrival) {
         throw file_.error_at(row.line, fmt::format("the departure, {}, is not after the arrival, {}; correct or remove "
                                                    "the line",
@@ -272,7 +272,7 @@ TraceEvent Trace::event(std::size_t index) const {
   TraceEvent event{{}, {}, classes_[row.suite_class], booking_of(index)};
   if (!has_stays_) event.voyages.push_back(voyages_[row.voyage]);
   for (std::chrono::days night{0}; night.count() < row.nights; ++night)
-    event.voyages.push_back(iso_date(days_[row.voyage] + night));
+    event.voyages.push_back(iso_date(days_[row.arrival] + night));
 
   switch (row.action) {
     case Action::reserve:
@@ -293,7 +293,7 @@ std::vector<std::pair<std::string, std::string>> Trace::classes_by_voyage() cons
   for (const Row& row : rows_) {
     if (!has_stays_ && is_new(row.voyage, row)) pairs.emplace_back(voyages_[row.voyage], classes_[row.suite_class]);
     for (std::chrono::days night{0}; night.count() < row.nights; ++night) {
-      const std::chrono::sys_days day = days_[row.voyage] + night;
+      const std::chrono::sys_days day = days_[row.arrival] + night;
       if (is_new(day.time_since_epoch().count(), row)) pairs.emplace_back(iso_date(day), classes_[row.suite_class]);
     }
   }

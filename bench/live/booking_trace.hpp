@@ -52,9 +52,9 @@ class Trace {
   struct Row {
     std::chrono::microseconds time;  // since 1970; while the file is read, since the start of `day`
     std::uint32_t line, suite_class;
-    std::uint32_t voyage;          // an index into `voyages_`; for a stay, its arrival in `days_`
-    std::uint32_t id;              // where it begins in `ids_`; for a stay, its number
-    std::uint32_t day, departure;  // indexes into `days_`
+    std::uint32_t voyage;                   // an index into `voyages_`; a stay has none
+    std::uint32_t id;                       // where it begins in `ids_`; for a stay, its number
+    std::uint32_t day, arrival, departure;  // indexes into `days_`
     std::uint8_t id_bytes, nights;
     Action action;
   };

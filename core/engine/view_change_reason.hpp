@@ -22,6 +22,7 @@ enum class ViewChangeReason : std::uint8_t {
   primary_slow,
   election,  // Raft
 };
+inline constexpr ViewChangeReason kLastViewChangeReason = ViewChangeReason::election;
 
 constexpr std::string_view name_of(ViewChangeReason reason) {
   switch (reason) {

@@ -32,7 +32,7 @@ std::uint64_t highest(T) {
 std::uint64_t highest(ReplicaRole) { return kReplicaRoleNames.size() - 1; }
 std::uint64_t highest(WaitCause) { return kWaitCauseNames.size() - 1; }
 std::uint64_t highest(RejectReason) { return kRejectReasonCount - 1; }
-std::uint64_t highest(ViewChangeReason) { return static_cast<std::uint64_t>(ViewChangeReason::election); }
+std::uint64_t highest(ViewChangeReason) { return static_cast<std::uint64_t>(kLastViewChangeReason); }
 
 struct Encoder {
   void all(const auto&... values) { (put(values), ...); }

@@ -49,7 +49,7 @@ void Tracer::begin_configuration(SequenceNumber executed) {
 
 void Tracer::sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch) {
   if (slot <= executed_) return;
-  if (slots_ == Slots::one_a_second) {
+  if (slots_ == Slots::sampled) {
     if (view == newest_.first && slot <= newest_.second) return;
     newest_ = {view, slot};
     if (!(batch == nullptr ? sampler_.takes_empty() : sampler_.takes(batch->time.value / 1000, clock_()))) return;

@@ -16,7 +16,7 @@ namespace breakwater::events {
 class Tracer final : public ReplicaObserver {
  public:
   // Which slots are traced. A live replica traces those that SlotSampler takes, view changes, and slots with a lie.
-  enum class Slots : std::uint8_t { one_a_second, all };
+  enum class Slots : std::uint8_t { sampled, all };
   using Clock = MessageTracer::Clock;
   using Sink = MessageTracer::Sink;
 

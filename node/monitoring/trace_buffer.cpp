@@ -10,7 +10,7 @@ TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& mach
       ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),
       file_(file),
       tracer_(
-          self, file_ != nullptr ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
+          self, file_ != nullptr ? events::Tracer::Slots::all : events::Tracer::Slots::sampled,
           [this] { return clocks_.wall_ms(); }, [this](const events::Event& event) { add(event); }) {}
 
 // Flushes each line at once, because a scenario may kill the process.

@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_
   std::uint64_t now_ms = 1000;
   std::vector<std::uint64_t> emitted;
   Tracer tracer(
-      kOne, Tracer::Slots::one_a_second, [&] { return now_ms; },
+      kOne, Tracer::Slots::sampled, [&] { return now_ms; },
       [&](const Event& event) { emitted.push_back(event.number("slot")); });
   const auto request =
       std::make_shared<Request>(make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes{0}}), {}));
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_adds_no_events_to_old_slots) {
 BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_tells_what_was_proposed_and_executed) {
   Texts emitted;
   Tracer tracer(
-      kOne, Tracer::Slots::one_a_second, [] { return 0u; },
+      kOne, Tracer::Slots::sampled, [] { return 0u; },
       [&](const Event& event) { emitted.push_back(event.type + " " + std::to_string(event.number("slot"))); });
   for (const std::uint64_t slot : {4, 5}) {
     tracer.sent(append_of(kOne, 1, slot));
