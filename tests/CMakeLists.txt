@@ -145,4 +145,4 @@ endif()
 # A new build directory knows no durations. The longest suites must start first all the same.
 set_tests_properties(sim hazards unit cli_process pages_page pages_claims disk_real_disk system_partitions system_recipes
                      package_ansible PROPERTIES COST 100)
-set_tests_properties(pages_claims PROPERTIES TIMEOUT 5400)  # in the full tier, it plays every move
+set_tests_properties(pages_claims PROPERTIES TIMEOUT 5400)  # with BREAKWATER_MOVES=all, it plays every move

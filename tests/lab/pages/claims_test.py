@@ -1,6 +1,7 @@
 """At each moment of a run, the lab's sentences, goals and boxes must fit what happened. See claims/oracle.js."""
 
 import collections
+import os
 import pathlib
 import random
 import re
@@ -155,11 +156,14 @@ class Claims(unittest.TestCase):
         self.assertTrue(self.counts["hears"] and self.counts["decides"], self.counts)
 
     @full_tier
-    def test_each_single_move(self):
+    def test_single_moves(self):
         """Under load, these are the moves in the slot or view change at which the attack opens."""
+        draw = random.Random(SEED)
         for exercise in self.exercises:
             offer = self.task("offered", exercise)
             files = offer["files"]
             self.assertGreater(len(files), 10, exercise)
+            if os.environ.get("BREAKWATER_MOVES") != "all":
+                files = draw.sample(files, min(len(files), FILES_AT_ONCE))
             for first in range(0, len(files), FILES_AT_ONCE):
                 self.task("files", exercise, files[first : first + FILES_AT_ONCE], offer["topic"])
