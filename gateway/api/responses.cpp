@@ -180,7 +180,7 @@ HttpResponse clock_response(std::uint64_t seconds, std::string_view direction) {
 }
 
 HttpResponse default_deadline_response() {
-  return unavailable("clock",
+  return unavailable("late",
                      "this attempt waited too long, or the gateway's clock is wrong, so it did nothing; try again, and "
                      "if that fails too, run 'breakwater doctor' on the gateway's host");
 }

@@ -13,6 +13,7 @@ from rig.browser import Browser
 
 SCRIPTS = sorted((pathlib.Path(__file__).parent / "claims").glob("*.js"))
 FILES_AT_ONCE = 25
+SAMPLED_MOVES = 25  # of each exercise
 TASK = """const done = arguments[arguments.length - 1];
     runTask(...[...arguments].slice(0, -1)).then(done, (error) => done({error: error.stack}));"""
 
@@ -164,6 +165,6 @@ class Claims(unittest.TestCase):
             files = offer["files"]
             self.assertGreater(len(files), 10, exercise)
             if os.environ.get("BREAKWATER_MOVES") != "all":
-                files = draw.sample(files, min(len(files), FILES_AT_ONCE))
+                files = draw.sample(files, min(len(files), SAMPLED_MOVES))
             for first in range(0, len(files), FILES_AT_ONCE):
                 self.task("files", exercise, files[first : first + FILES_AT_ONCE], offer["topic"])
