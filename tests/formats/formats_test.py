@@ -187,6 +187,11 @@ class Release3(Release21):
 
 
 @for_each_engine
+class Release4(Release21):
+    folder = "4.0.0"
+
+
+@for_each_engine
 @needs("mdb_load")
 class SwitchedGroup(SavedGroup):
     """It began under protocol version 6. It has one booking from before its switch, and one from after it."""
@@ -269,6 +274,10 @@ class ProofsOfRelease21(ProofsOfRelease1):
 
 class ProofsOfRelease3(ProofsOfRelease1):
     folder = "3.0.0"
+
+
+class ProofsOfRelease4(ProofsOfRelease1):
+    folder = "4.0.0"
 
 
 @needs("mdb_load")
