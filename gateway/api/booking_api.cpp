@@ -9,6 +9,7 @@
 
 #include "admin/health/health_check.hpp"
 #include "admin/interrupts.hpp"
+#include "core/sessions/expiring_table.hpp"
 #include "gateway/api/reads.hpp"
 #include "gateway/api/responses.hpp"
 #include "gateway/dashboard/page.hpp"
@@ -115,7 +116,8 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
   }
   std::ranges::move(
       write_routes({server, *read_replica_, *writer_, *receipt_client_, operator_client_ ? &*operator_client_ : nullptr,
-                    options.operator_client, cluster.config.client_named(writer)->first, writer, monitor_}),
+                    options.operator_client, cluster.config.client_named(writer)->first, writer, monitor_,
+                    idempotency_window_us(cluster.config.protocol.service)}),
       std::back_inserter(routes_));
 }
 

@@ -179,8 +179,9 @@ class WriteHandler {
   // Without a deadline, a Byzantine replica could hold an attempt back until the group has forgotten its key, and then
   // have it executed a second time.
   void set_default_deadline(Write& write) const {
-    write.identity.deadline =
-        group_time().default_deadline(kSystemClocks.wall_time(), !write.identity.idempotency_key.empty());
+    feed::EmbeddedLearner::Progress learner = context_.read_replica.learner().progress();
+    if (!learner.has_caught_up) learner.time.idempotency_window_us = context_.idempotency_window_us;
+    write.identity.deadline = learner.time.default_deadline(kSystemClocks.wall_time());
     write.has_default_deadline = true;
   }
 
@@ -218,8 +219,7 @@ class WriteHandler {
       write.outcome = WriteOutcome::not_sent;
       return finish(write, default_deadline_response());
     }
-    const std::uint64_t ahead_s = group_time().seconds_ahead_of(kSystemClocks.wall_time());
-    finish(write, mark_repeat(failure_response(answer, ahead_s), answer.is_repeat));
+    finish(write, mark_repeat(failure_response(answer, time_ahead_s()), answer.is_repeat));
   }
 
   // Retries a write as the operator. A desk's gateways may have different operators, or none, so a no-op call first
@@ -275,7 +275,9 @@ class WriteHandler {
     });
   }
 
-  feed::GroupTime group_time() const { return context_.read_replica.learner().progress().time; }
+  std::uint64_t time_ahead_s() const {
+    return context_.read_replica.learner().progress().time.seconds_ahead_of(kSystemClocks.wall_time());
+  }
 
   std::optional<std::string> owner_name(const booking::Result& result) const {
     const ClientId owner = owner_in(result).value_or(context_.writer_id);

@@ -20,6 +20,7 @@ struct WriteContext {
   ClientId writer_id;
   std::string writer_name;
   WriteMonitor& monitor;
+  std::uint64_t idempotency_window_us;  // as in cluster.toml at the start; it counts until the learner has caught up
 };
 
 // The parts must outlive the use of the routes.

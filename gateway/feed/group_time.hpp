@@ -24,11 +24,9 @@ struct GroupTime {
     const auto allowed_us = idempotency_window_us / 2 + 2 * max_clock_skew_us + static_cast<std::uint64_t>(age.count());
     return clock > agreed.plus(allowed_us) ? (clock.value - agreed.value) / 1'000'000 : 0;
   }
-  // A deadline a minute ahead, also if agreed time is ahead of `clock`. A call with a key gets at most half the window,
-  // if that is known.
-  std::chrono::sys_time<std::chrono::microseconds> default_deadline(AgreedTime clock, bool has_key) const {
-    std::uint64_t ahead_us = 60'000'000;
-    if (has_key && idempotency_window_us > 0) ahead_us = std::min(ahead_us, idempotency_window_us / 2);
+  // A deadline a minute ahead, or half the window if that is less, also if agreed time is ahead of `clock`.
+  std::chrono::sys_time<std::chrono::microseconds> default_deadline(AgreedTime clock) const {
+    const std::uint64_t ahead_us = std::min<std::uint64_t>(60'000'000, idempotency_window_us / 2);
     return std::chrono::sys_time(std::chrono::microseconds(std::max(clock, agreed).plus(ahead_us).value));
   }
   bool operator==(const GroupTime&) const = default;

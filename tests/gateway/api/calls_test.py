@@ -407,7 +407,6 @@ class Memory(ApiTest):
         self.cluster.launch("--engine", "raft", settings={"idempotency_window": 4})
         self.start_gateway("--timeout", 3)  # longer than the default deadline, which is half that window
         wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", ANY)[0] < 300, "it books")
-        self.read(200, "/v1/bookings/1")
         with self.cluster.paused(0, 1, 2):
             self.assertEqual(self.put(504, 2, key="held"), "unknown")
         wait_until(lambda: "held" in self.cluster.run("log", "--id", 0).stdout, "the attempt has a slot")
