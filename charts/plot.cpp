@@ -47,10 +47,15 @@ class Scale {
   bool is_below(double value) const { return value < ticks_.front(); }
   bool is_above(double value) const { return value > ticks_.back(); }
   const std::vector<double>& ticks() const { return ticks_; }
-  // Whether a tick gets no label. If there are many, only the powers of ten have one, or every other tick.
-  bool is_minor(double tick) const {
-    if (ticks_.size() <= 7) return false;
+  // Whether a tick loses its label where room is short. The powers of ten keep theirs, or every other tick.
+  bool is_between(double tick) const {
     return is_logarithmic_ ? !label_of(tick).contains('1') : std::llround(tick / ticks_[1]) % 2 == 1;
+  }
+  bool is_minor(double tick) const { return ticks_.size() > 7 && is_between(tick); }
+  // Whether all labels fit side by side below the plot of a chart that is saved as a file.
+  bool do_labels_fit() const {
+    constexpr double kPlotWidth = 320;
+    return text_width(label_of(ticks_.back())) * static_cast<double>(ticks_.size() - 1) <= kPlotWidth;
   }
   static std::string label_of(double tick) { return tick < 10 ? fmt::format("{:g}", tick) : whole(tick); }
 
@@ -174,6 +179,7 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
   }
   for (const double tick : x.ticks()) {
     svg.line(x.at(tick), top, x.at(tick), bottom, "grid");
+    if (x.is_between(tick) && !x.do_labels_fit()) continue;
     svg.text(x.at(tick), bottom + kTextLine, Scale::label_of(tick), Anchor::middle,
              x.is_minor(tick) ? "note minor" : "note");
   }

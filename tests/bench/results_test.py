@@ -115,6 +115,11 @@ class Results(ClusterTest):
     def test_few_rounds_get_no_large_type(self):
         self.assertNotRegex(self.page_of(result(rounds=4)), "<strong>")
 
+    def test_long_labels_of_an_axis_are_thinned_out(self):
+        self.output("bench", "export", self.save("a.json", {**result(70_000), "vary": "load"}), "--report", "a.svg")
+        labels = set(re.findall(r">([1-9]0,000)<", self.read("a.svg")))
+        self.assertEqual(labels, {"20,000", "40,000", "60,000", "80,000"})
+
     def test_the_curve_has_error_bars(self):
         self.output("bench", "export", self.save("a.json", {**result(), "vary": "load"}), "--report", "a.svg")
         chart = ElementTree.fromstring(self.read("a.svg"))
