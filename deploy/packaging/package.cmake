@@ -19,7 +19,7 @@ install(DIRECTORY ${made}/man1 DESTINATION share/man)
 install(FILES ${made}/bash DESTINATION share/bash-completion/completions RENAME breakwater)
 install(FILES ${made}/zsh DESTINATION share/zsh/vendor-completions RENAME _breakwater)
 install(FILES ${made}/fish DESTINATION share/fish/vendor_completions.d RENAME breakwater.fish)
-install(FILES README.md DESTINATION share/doc/breakwater)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/breakwater)
 install(DIRECTORY docs DESTINATION share/doc/breakwater PATTERN reference EXCLUDE)  # only input for scripts/dev/reference
 install(DIRECTORY lab/scenario/attacks lab/scenario/lessons DESTINATION share/doc/breakwater)
 

@@ -70,7 +70,7 @@ class Package(unittest.TestCase):
         listed = [line.split(None, 5) for line in run("dpkg-deb", "-c", self.file).splitlines()]
         self.assertEqual({owner for _, owner, *_ in listed}, {"root/root"})
         modes = {name.removeprefix("./"): mode for mode, _, _, _, _, name in listed if mode[0] == "-"}
-        sources = [ROOT / "README.md", *(f for f in ROOT.glob("docs/**/*.*") if f.parent.name != "reference")]
+        sources = [*ROOT.glob("*.md"), *(f for f in ROOT.glob("docs/**/*.*") if f.parent.name != "reference")]
         documents = {f"usr/share/doc/breakwater/{f.relative_to(ROOT)}" for f in sources}
         commands = [line.split()[0] for line in run(self.root / "usr/bin/breakwater", "--complete", "").splitlines()]
         documents |= {f"usr/share/man/man1/breakwater{name}.1.gz" for name in ["", *(f"-{c}" for c in commands)]}
