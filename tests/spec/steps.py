@@ -236,8 +236,8 @@ class Run:
             self.make_durable(r, write)
         if self.model_of.get(r):
             self.model_of[r].take("restart", r, about=None)
-            if line["executed"] > self.reached[r]:
-                raise Rejected(r, "start", {"slot": line["executed"]}, "its store has reached that slot")
+            if line["executed"] > self.reached[r]:  # a repair records no steps, and may fetch a later state
+                self.install(r, {"slot": line["executed"]})
         self.move_to(r, line["executed"])
         if line["engine"] == "pbft" and line["configuration"] not in self.models:
             self.models[line["configuration"]] = Model(line, self.byzantine, self.actions)
