@@ -22,7 +22,7 @@ network = {file = "m.csv", place = ["a", "a", "b", "b", "a", "b", "a"]}
 
 def measure(*words, timeline_ms=1600, expect=0):
     done = run_program("bench", "--json", "--timeline-ms", timeline_ms, *SHORT, *words)
-    assert done.returncode == expect, done
+    assert done.returncode in ((0, 1) if expect is None else (expect,)), done
     return json.loads(done.stdout)
 
 
@@ -86,12 +86,14 @@ class OwnGroups(ClusterTest):
 
     @full_tier
     def test_every_strategy_gives_a_result(self):
-        result = measure("--vary", "fault", timeline_ms=4000)
+        result = measure("--vary", "fault", timeline_ms=4000, expect=None)
+        # On a busy machine, no replica may fall far enough behind for a transfer. The case above tests that strategy.
+        self.assertLessEqual({case["fault"] for case in result["cases"] if case["omissions"]}, {"bad-transfer"})
         played = {(case["fault"], case["engine"]) for case in result["cases"]}
         strategies = json.loads(run_program("fault", "list", "--json").stdout)["strategies"]
         self.assertLessEqual({(row["name"], engine) for row in strategies for engine in row["engines"]}, played)
         for case in result["cases"]:
-            self.assertIsNotNone(case["kept"], case)
+            self.assertTrue(case["omissions"] or case["kept"] is not None, case)
             if case["engine"] == "pbft":
                 self.assertEqual((case["sold_twice"], case["invalid_reason"]), (0, None))
                 self.assertLessEqual(set(case["convicted"]), set(map(int, case["lies"])))

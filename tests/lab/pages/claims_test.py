@@ -94,6 +94,8 @@ class Claims(unittest.TestCase):
         cls.browser.call("/timeouts", {"script": 280_000})
 
     def setUp(self):
+        self.browser.reset()
+        self.browser.forget(self.lab.url)  # the goals that another case has met
         self.page = Page(self.browser, self.lab.url)
         for script in SCRIPTS:
             self.browser.run(script.read_text(encoding="utf-8"))

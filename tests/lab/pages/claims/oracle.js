@@ -383,11 +383,9 @@ function checkStop([own, control], [left, right]) {
 
 // Why a goal is still open.
 function checkMissing(truth, text) {
-  const newView = truth.find("sent", { kind: "new-view" })[0],
-    isFirstDown = truth.buyers.some((buyer) => {
-      const event = truth.events.findLast(({ t }) => t < truth.answeredAt(buyer));
-      return truth.isCrashedAt(0, event);
-    });
+  const newView = truth.find("sent", { kind: "new-view" })[0];
+  const isFirstDownAt = (ms) => truth.isCrashedAt(0, { n: truth.events.findLast(({ t }) => t <= ms).n + 1 });
+  const isFirstDown = truth.buyers.some((buyer) => isFirstDownAt(truth.answeredAt(buyer)));
   if (/first primary|in view 0/.test(text.split("Replica")[0]))
     isTrue(
       !isFirstDown || /too late/.test(text) || truth.find("sent", { kind: "pre-prepare" }).length === 0,
