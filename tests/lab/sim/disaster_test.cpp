@@ -22,6 +22,7 @@ Exports fewest_survivors(Cluster& world, Random& random) {
   for (const auto& [id, member] : chain.latest().configuration.replicas) {
     if (member.is_vacant() || world.host(member.id.value).is_faulty(member) || world.host(id.value).condition().is_lost)
       continue;
+    if (world.host(id.value).has_losses()) continue;  // the export of a damaged store counts as no survivor's
     auto store = Store::open(world.host(id.value).disk(), world.group().identity_of(id));
     if (!store || store->is_empty()) continue;
     audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
