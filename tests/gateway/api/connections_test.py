@@ -28,10 +28,13 @@ class Connections(SharedApiTest):
             / 1024
         )
 
-    def unsent_in_kernel(self):
+    def unsent_by_caller(self):
         port = f":{self.gateway.port:04X}"
         rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
-        return [int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(port)]
+        return {row[2]: int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(port)}
+
+    def unsent_in_kernel(self):
+        return self.unsent_by_caller().values()
 
     def test_slow_callers_are_dropped_leave_nothing_in_the_kernel_and_idle_ones_are_kept(self):
         """One case, because each part waits for the gateway's timeout of ten seconds."""
@@ -104,8 +107,14 @@ class Connections(SharedApiTest):
             stream.sendall(
                 b"GET /v1/changes HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n" % self.token.encode()
             )
-        wait_until(lambda: sum(unsent > 0 for unsent in self.unsent_in_kernel()) >= 200, "all streams are held up")
-        self.assertLess(max(self.unsent_in_kernel()), 160 << 10)
+        held = {}  # on a busy machine, the first stream times out before the last is held up
+
+        def are_all_held_up():
+            held.update({caller: unsent for caller, unsent in self.unsent_by_caller().items() if unsent > 0})
+            return len(held) >= len(streams)
+
+        wait_until(are_all_held_up, "all streams are held up")
+        self.assertLess(max(held.values()), 160 << 10)
         self.assertLess(self.peak_mib(), 150)
 
     def test_callers_that_read_nothing_take_little_memory(self):
