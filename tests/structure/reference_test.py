@@ -71,7 +71,7 @@ class Reference(unittest.TestCase):
 
     def test_a_malformed_comment_fails_the_script(self):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("scripts", "docs/reference", "include"):
+        for folder in ("scripts", "docs/integrate/reference", "include"):
             shutil.copytree(ROOT / folder, root / folder)
         header = "// A header.\n#pragma once\n\n/** @param nothing is no parameter */\nint f(int number);\n"
         (root / "include/breakwater/bad.hpp").write_text(header)
