@@ -66,9 +66,11 @@ class FormerlyByzantine(Lab):
 
         self.book()
         if sum(replica["view"] > 1000 for replica in cluster.replicas().values()) > 1:
-            cluster.run("fault", "reset")  # it had told replica 2 before the stop, and the group has followed
-            cluster.stop()  # the counters begin again
-            cluster.start()
+            # It had told replica 2 before the stop, and the group has followed. Try again with a new group.
+            cluster.stop()
+            shutil.rmtree(cluster.dir)
+            cluster.launch("--fault-injection")
+            self.bookings = itertools.count(1)
             return self.leave_replica_3_in_a_far_view()
         wait_until(lambda: "far ahead of the others" in cluster.run("doctor", expect=None).stdout, "doctor names it")
 
