@@ -116,7 +116,9 @@ class Results(ClusterTest):
         self.assertNotRegex(self.page_of(result(rounds=4)), "<strong>")
 
     def test_long_labels_of_an_axis_are_thinned_out(self):
-        self.output("bench", "export", self.save("a.json", {**result(70_000), "vary": "load"}), "--report", "a.svg")
+        saved = {**result(70_000), "vary": "load"}
+        saved["cases"] = [{**one, "open_loop_per_s": 80_000} for one in saved["cases"]]  # for a linear axis
+        self.output("bench", "export", self.save("a.json", saved), "--report", "a.svg")
         labels = set(re.findall(r">([1-9]0,000)<", self.read("a.svg")))
         self.assertEqual(labels, {"20,000", "40,000", "60,000", "80,000"})
 

@@ -195,6 +195,7 @@ class Run:
         self.models = {}  # by the name of a configuration
         self.model_of = {}  # by replica; None under Raft
         self.writing = {}  # by replica: the write that may or may not be durable
+        self.transactions = {}  # by replica: the number of the last one that a step has named
         self.executed = {}  # by replica: the last slot in its state
         self.reached = collections.Counter()  # by replica: the highest slot that a restart can find in its store
 
@@ -203,7 +204,7 @@ class Run:
         if step == "start":
             self.start(r, line)
         elif step == "write":
-            self.writing[r] = line
+            self.writing[r], self.transactions[r] = line, line["transaction"]
         elif step == "durable":
             self.make_durable(r, self.writing.pop(r))
         else:
@@ -236,8 +237,12 @@ class Run:
             self.make_durable(r, write)
         if self.model_of.get(r):
             self.model_of[r].take("restart", r, about=None)
-            if line["executed"] > self.reached[r]:  # a repair records no steps, and may fetch a later state
+            if line["executed"] > self.reached[r]:
+                # A repair may fetch a later state. It records no steps, but the store counts its transactions.
+                if line["transactions"] <= self.transactions[r]:
+                    raise Rejected(r, "start", {"slot": line["executed"]}, "its store has reached that slot")
                 self.install(r, {"slot": line["executed"]})
+        self.transactions[r] = line["transactions"]
         self.move_to(r, line["executed"])
         if line["engine"] == "pbft" and line["configuration"] not in self.models:
             self.models[line["configuration"]] = Model(line, self.byzantine, self.actions)

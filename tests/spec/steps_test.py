@@ -187,7 +187,7 @@ class Quick(StepsTest):
         first, second, third = ({"replica": 1, "step": "execute", **statement(0, n)} for n in (1, 2, 3))
         self.assertIn("it follows slot 0,", self.rejection_of(second, first))
         self.assertEqual(self.rejection_of(first, second, START | {"executed": 1}, second, third), "")
-        self.assertIn("a correct replica has reached", self.rejection_of(first, START | {"executed": 2}, third))
+        self.assertIn("its store has reached", self.rejection_of(first, START | {"executed": 2}, third))
 
     def test_only_a_state_that_exists_can_replace_slots(self):
         _, rejection = self.edited(
