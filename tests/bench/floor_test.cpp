@@ -8,6 +8,7 @@
 
 #include "bench/headline.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/relative_error.hpp"
 
 namespace breakwater::bench::bench_floor_test {
 namespace {
@@ -49,14 +50,14 @@ BOOST_AUTO_TEST_SUITE(bench_floor)
 
 BOOST_DATA_TEST_CASE(a_slot_takes_so_many_signatures, boost::unit_test::data::make(kSlots), slot) {
   const SignatureCounts counted = signatures_per_slot(slot.kind, slot.requests, kNoCheckpoints);
-  BOOST_CHECK_CLOSE_FRACTION(counted.signs, slot.signs, 1e-9);
-  BOOST_CHECK_CLOSE_FRACTION(counted.verifies, slot.verifies, 1e-9);
+  BOOST_TEST(testing::relative_error(counted.signs, slot.signs) <= 1e-9);
+  BOOST_TEST(testing::relative_error(counted.verifies, slot.verifies) <= 1e-9);
 }
 
 BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
   const SignatureCounts counted = signatures_per_slot(kProduct, 0, 128);
-  BOOST_CHECK_CLOSE_FRACTION(counted.signs, 12 + 4.0 / 128, 1e-9);
-  BOOST_CHECK_CLOSE_FRACTION(counted.verifies, 16 + 8.0 / 128, 1e-9);
+  BOOST_TEST(testing::relative_error(counted.signs, 12 + 4.0 / 128) <= 1e-9);
+  BOOST_TEST(testing::relative_error(counted.verifies, 16 + 8.0 / 128) <= 1e-9);
 }
 
 // Three examples of the counts in bench/floor.hpp's first comment.
@@ -66,18 +67,18 @@ BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
     const BenchCase bench_case{kProduct};
     return floor_of(bench_case, {requests_per_slot, static_cast<double>(bundle)}, 128, unit, 2).cpu_us_per_command;
   };
-  BOOST_CHECK_CLOSE_FRACTION(cpu(58, 1), 80.6, 0.01);
-  BOOST_CHECK_CLOSE_FRACTION(cpu(8.2, 1), 181, 0.01);
-  BOOST_CHECK_CLOSE_FRACTION(cpu(120 / 16.0, 16), 12, 0.01);
+  BOOST_TEST(testing::relative_error(cpu(58, 1), 80.6) <= 0.01);
+  BOOST_TEST(testing::relative_error(cpu(8.2, 1), 181) <= 0.01);
+  BOOST_TEST(testing::relative_error(cpu(120 / 16.0, 16), 12) <= 0.01);
 }
 
 BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
   const UnitCosts unit{10, 50, 0};
   const Floor one = floor_of({kProduct}, {10, 1}, kNoCheckpoints, unit, 1);
-  BOOST_CHECK_CLOSE_FRACTION(one.cpu_us_per_command, (22 * 10 + 26 * 50) / 10.0, 1e-9);
-  BOOST_CHECK_CLOSE_FRACTION(*one.throughput_per_s, 1e6 / one.cpu_us_per_command, 1e-9);
+  BOOST_TEST(testing::relative_error(one.cpu_us_per_command, (22 * 10 + 26 * 50) / 10.0) <= 1e-9);
+  BOOST_TEST(testing::relative_error(*one.throughput_per_s, 1e6 / one.cpu_us_per_command) <= 1e-9);
   const Floor four = floor_of({kProduct}, {10, 1}, kNoCheckpoints, unit, 4);
-  BOOST_CHECK_CLOSE_FRACTION(*four.throughput_per_s, 4 * *one.throughput_per_s, 1e-9);
+  BOOST_TEST(testing::relative_error(*four.throughput_per_s, 4 * *one.throughput_per_s) <= 1e-9);
   BOOST_TEST(!floor_of({kRaft}, {10, 1}, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
 }
 
@@ -86,13 +87,15 @@ BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
 BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_two_transactions) {
   const UnitCosts unit{10, 50, 1000};
   const BenchCase alone{kProduct};
-  BOOST_CHECK_CLOSE_FRACTION(floor_of(alone, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 2000 + 5 * 10 + 5 * 50, 1e-9);
+  BOOST_TEST(testing::relative_error(floor_of(alone, {1, 1}, kNoCheckpoints, unit, 2).latency_us,
+                                     2000 + 5 * 10 + 5 * 50) <= 1e-9);
   BenchCase far{.kind = kNothing, .durable = false};
   far.scenario.network.round_trip_ms = 40;
   BOOST_TEST(floor_of(far, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 100'000);
   const BenchCase in_memory{.kind = kProduct, .durable = false};
-  BOOST_CHECK_CLOSE_FRACTION(floor_of(in_memory, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 5 * 10 + 5 * 50, 1e-9);
-  BOOST_CHECK_CLOSE_FRACTION(floor_of({kNothing}, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 2000, 1e-9);
+  BOOST_TEST(testing::relative_error(floor_of(in_memory, {1, 1}, kNoCheckpoints, unit, 2).latency_us,
+                                     5 * 10 + 5 * 50) <= 1e-9);
+  BOOST_TEST(testing::relative_error(floor_of({kNothing}, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 2000) <= 1e-9);
 }
 
 // The transactions of the leader and the followers run in parallel.

@@ -9,6 +9,7 @@
 #include "bench/breakdown.hpp"
 #include "core/random.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/relative_error.hpp"
 
 namespace breakwater::bench::headline_test {
 namespace {
@@ -50,9 +51,9 @@ BOOST_AUTO_TEST_SUITE(bench_headline)
 BOOST_AUTO_TEST_CASE(an_interval_by_hand) {
   const Estimate estimate = estimate_of({1, std::exp(2), 1, std::exp(2), 0});
   BOOST_TEST(estimate.samples == 4u);
-  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.value), 1, 1e-9);
-  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.high), 1 + 2.598, 1e-3);
-  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.low), 1 - 2.598, 1e-3);
+  BOOST_TEST(testing::relative_error(std::log(estimate.value), 1) <= 1e-9);
+  BOOST_TEST(testing::relative_error(std::log(estimate.high), 1 + 2.598) <= 1e-3);
+  BOOST_TEST(testing::relative_error(std::log(estimate.low), 1 - 2.598) <= 1e-3);
   BOOST_TEST(!estimate_of({5}).has_interval());
 }
 
@@ -233,7 +234,7 @@ BOOST_AUTO_TEST_CASE(a_ratio_leaves_out_a_round_with_an_invalid_window) {
   stalled.window.commands = 1;
   stalled.invalid = "4 replicas did not report";
   BOOST_TEST(headline_in(result).rounds == 5u);
-  BOOST_CHECK_CLOSE_FRACTION(headline_in(result).ratio.high, 4, 1e-9);
+  BOOST_TEST(testing::relative_error(headline_in(result).ratio.high, 4) <= 1e-9);
 }
 
 BOOST_AUTO_TEST_CASE(too_few_rounds_are_not_reliable) {

@@ -8,6 +8,7 @@
 
 #include "bench/result.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/relative_error.hpp"
 
 namespace breakwater::bench::bench_window_test {
 namespace {
@@ -109,7 +110,7 @@ BOOST_AUTO_TEST_CASE(calls_that_share_a_signature_share_its_cost) {
     w.work.bookings *= calls_per_request;
     return floor_of(Measurement{{}, {{w, std::nullopt}}}, calibration()).cpu_us_per_command;
   };
-  BOOST_CHECK_CLOSE_FRACTION(10 * floor_us(10), floor_us(1), 1e-9);
+  BOOST_TEST(testing::relative_error(10 * floor_us(10), floor_us(1)) <= 1e-9);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
