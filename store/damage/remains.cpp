@@ -1,6 +1,7 @@
 #include "store/damage/remains.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "store/layout.hpp"
 
