@@ -5,6 +5,8 @@
 
 namespace breakwater::testing {
 
-inline double relative_error(double actual, double expected) { return std::abs(actual / expected - 1); }
+inline double relative_error(double actual, double expected) {
+  return actual == expected ? 0 : std::abs(actual / expected - 1);  // 0 may be expected
+}
 
 }  // namespace breakwater::testing
