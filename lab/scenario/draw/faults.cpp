@@ -145,7 +145,10 @@ void draw_damage(Draft& draft, bool keeps_strategies) {
     for (std::uint32_t hit = 0; hit < hits; ++hit) {
       const ReplicaId replica = hits_all ? ReplicaId(hit) : draft.any_replica();
       draft.add(ms, fault::DamageStore{replica, random.between(1, 10), random.next()});
-      if (random.percent(25)) draft.add(ms + random.below(100), fault::DamageStore{replica, 3, random.next()});
+      if (random.percent(25)) {
+        const fault::DamageStore again{replica, 3, random.next()};  // compilers evaluate arguments in different orders
+        draft.add(ms + random.below(100), again);
+      }
       if (!is_simultaneous) ms += random.below(300);
     }
     draft.faults_end_ms = std::max(draft.faults_end_ms, ms + 100);
