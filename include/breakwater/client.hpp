@@ -43,6 +43,8 @@ struct ClientOptions {
 // The identity of a call, which lets several attempts take effect only once. It is a plain value.
 struct Call {
   static constexpr std::size_t kMaxKeyBytes = 255;
+  // As `deadline`, it asks for none. A delayed attempt can then execute again once the group has forgotten its key.
+  static constexpr std::chrono::system_clock::time_point kNever = std::chrono::system_clock::time_point::max();
 
   // All attempts of one client with the same key get the outcome of the first that the group orders, even if that is a
   // refusal. The group remembers the outcome until the deadline, and then for the setting idempotency_window. If the
@@ -50,7 +52,8 @@ struct Call {
   // deadline, and answer each attempt from its present state.
   std::string idempotency_key = {};
   // The attempt does not execute in a slot whose agreed time is after this deadline. If the call has a key, the
-  // deadline may be at most idempotency_window ahead. Give all attempts the same deadline.
+  // deadline may be at most idempotency_window ahead. Give all attempts the same deadline. If you give a key without
+  // a deadline, each attempt gets one as from Client::send() without a Call.
   std::optional<std::chrono::system_clock::time_point> deadline = {};
 };
 

@@ -29,8 +29,9 @@ void LiveClients::send(std::size_t submission, std::size_t dir) {
   const ClientOptions options{dirs_[dir], adversary::name_of_client(sent.client), Client::kMaxTimeout, false,
                               wants_receipts_};
   Client& client = clients_.try_emplace({dir, sent.client}, options).first->second;
-  client.send({sent.text.empty() ? booking::encode(sent.command) : to_bytes(sent.text)},
-              Call{fmt::format("{}-{}", key_prefix_, submission)}, [this, submission, dir](Client::Answer answer) {
+  const Call call{fmt::format("{}-{}", key_prefix_, submission), Call::kNever};  // a scenario may move the group's time
+  client.send({sent.text.empty() ? booking::encode(sent.command) : to_bytes(sent.text)}, call,
+              [this, submission, dir](Client::Answer answer) {
                 const std::lock_guard lock(mutex_);
                 inbox_.push_back({submission, dir, std::move(answer)});
                 has_answers_.notify_one();

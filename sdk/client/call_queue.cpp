@@ -22,7 +22,7 @@ bool is_booking_read(const Bytes& bytes) {
 
 Bytes header_of(const Call& call, std::size_t commands) {
   CallHeader header{static_cast<std::uint16_t>(commands), {}, call.idempotency_key};
-  if (call.deadline) {
+  if (call.deadline && call.deadline != Call::kNever) {
     const auto since_epoch = std::chrono::floor<std::chrono::microseconds>(call.deadline->time_since_epoch());
     header.deadline = AgreedTime(static_cast<std::uint64_t>(std::max<std::int64_t>(since_epoch.count(), 1)));
   }

@@ -83,7 +83,7 @@ class Client::Inner {
   Call new_call(std::chrono::milliseconds timeout) {
     // The keys that are in store belong to the parent, and a child may give its call to a client of its own.
     std::string key = is_inherited() ? RandomKeys().next() : random_keys_.next();
-    return {std::move(key), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
+    return {std::move(key), deadline_in(timeout)};
   }
 
   // Fetches all pages of a Show. A client that wants receipts gets one page, because a receipt covers one request.
@@ -101,6 +101,8 @@ class Client::Inner {
   }
 
   void send(std::vector<Bytes> commands, Call call, Done done) {
+    // Otherwise a Byzantine replica could hold this attempt back until the group has forgotten the key.
+    if (!call.idempotency_key.empty() && !call.deadline) call.deadline = deadline_in(options_.timeout);
     CallQueue::Attempt attempt{std::move(commands), std::move(call), std::move(done)};
     if (is_inherited()) return refuse_in_child(std::move(attempt));
     if (!queue_.prepare(attempt, Clock::now(), std::chrono::system_clock::now()))
@@ -141,6 +143,10 @@ class Client::Inner {
     if (options_.on_error && last_told_child_.exchange(::getpid()) != ::getpid())
       options_.on_error(Error(ErrorCode::stopping, "this Client was made before fork(); make each one after the fork"));
     complete({std::move(attempt), {Status::not_sent, ErrorCode::stopping}});
+  }
+
+  std::chrono::system_clock::time_point deadline_in(std::chrono::milliseconds timeout) const {
+    return std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load());
   }
 
   // Keeps deadlines within half the time for which the group remembers a call. The other half allows for clock skew.

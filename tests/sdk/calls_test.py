@@ -58,6 +58,7 @@ class Calls(SharedClusterTest):
     def test_a_passed_deadline_is_final(self):
         self.cluster.open("late", "C", 1)
         run_live_client(self.cluster, "a_passed_deadline_is_final")
+        run_live_client(self.cluster, "a_call_can_ask_for_no_deadline")
 
     def test_an_attempt_in_paused_replicas_does_not_execute_later(self):
         self.cluster.open("paused", "C", 1)
@@ -65,6 +66,7 @@ class Calls(SharedClusterTest):
         _, attempts = self.logged_attempts("e", 2)
         self.assertEqual((attempts[0][1]["outcome"], attempts[0][1]["reason"]), ("not_run", "deadline_passed"))
         self.cluster.run("book", "show", "--booking", "e", expect=1)
+        run_live_client(self.cluster, "an_attempt_with_only_a_key_does_not_execute_later")
 
     def test_a_long_list_comes_whole_unless_it_has_a_receipt(self):
         self.cluster.open("long", "C", 2500)

@@ -116,6 +116,24 @@ BOOST_AUTO_TEST_CASE(an_attempt_in_paused_replicas_does_not_execute_later) {
   BOOST_TEST(client.execute(reserve("paused", "e"), given_up.call).error == ErrorCode::deadline_passed);
 }
 
+BOOST_AUTO_TEST_CASE(an_attempt_with_only_a_key_does_not_execute_later) {
+  Client hasty({.dir = dir, .client = "desk-2", .timeout = 2s});
+  while (hasty.execute(booking::ShowEpoch{}).status != Status::executed) continue;  // the client connects
+  signal_replicas(SIGSTOP);
+  const Client::Answer given_up = hasty.execute(reserve("paused", "f"), Call{"only-a-key"});
+  std::this_thread::sleep_until(given_up.call.deadline.value_or({}));
+  signal_replicas(SIGCONT);
+  BOOST_TEST_REQUIRE(given_up.status == Status::unknown);
+  Client patient({.dir = dir, .client = "desk-2"});
+  BOOST_TEST(patient.execute(reserve("paused", "f"), given_up.call).error == ErrorCode::deadline_passed);
+}
+
+BOOST_AUTO_TEST_CASE(a_call_can_ask_for_no_deadline) {
+  const Call call{"never", Call::kNever};
+  BOOST_TEST(client.execute(reserve("none", "g"), call).status == Status::executed);
+  BOOST_TEST(client.execute(reserve("none", "g"), call).is_repeat);
+}
+
 BOOST_AUTO_TEST_CASE(a_long_list_comes_whole) {
   const Client::Answer answer = Client({.dir = dir, .client = "desk-3"}).execute(booking::Show{"long", {}, {}});
   BOOST_TEST(std::get<booking::VoyageView>(answer.result().value().view).suites.size() == 2500u);
