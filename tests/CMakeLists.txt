@@ -30,9 +30,11 @@ target_compile_definitions(test_codec PRIVATE BREAKWATER_SOURCE_DIR="${PROJECT_S
 foreach(suite sim hazards mutants)  # the simulator runs faster with it
   target_link_libraries(test_${suite} PRIVATE ${allocator})
 endforeach()
-foreach(suite unit pbft hazards disk codec mutants)
+foreach(suite unit pbft hazards disk codec)
   add_test(NAME ${suite} COMMAND test_${suite} --color_output=no)
 endforeach()
+# Two cases are slow. The full tier's part `mutants` runs them, with and without their mutants.
+add_test(NAME mutants COMMAND test_mutants --color_output=no --run_test=!directed/slowness_ignored,complaints_unlimited)
 add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_seed_*:!throughput)
 add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*:throughput)
 

@@ -11,6 +11,7 @@
 #include "pbft/messages.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/filters.hpp"
+#include "tests/support/sample.hpp"
 
 namespace adversary_strategies_test {
 
@@ -345,10 +346,12 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
   BOOST_TEST(run_once() == run_once());
 }
 
-BOOST_DATA_TEST_CASE(every_strategy_is_tolerated_at_the_primary_and_at_a_backup,
-                     boost::unit_test::data::make(all_strategies()) * boost::unit_test::data::make({0, 3}), name,
-                     byzantine_id) {
-  Group group(static_cast<std::uint32_t>(byzantine_id), name);
+// The liar is the primary, and in the full tier also a backup.
+BOOST_DATA_TEST_CASE(every_strategy_is_tolerated,
+                     boost::unit_test::data::make(all_strategies()) *
+                         boost::unit_test::data::xrange(testing::by_tier(1, 2)),
+                     name, is_backup) {
+  Group group(is_backup != 0 ? 3 : 0, name);
   group.serve(20);
   // A replica gets no turn if it is convicted, if its status does not arrive (`false-requests` pushes out its status
   // with its own flood), or if it has asked for a later view.

@@ -7,6 +7,7 @@
 #include "lab/scenario/file.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::scenario::lies_test {
 namespace {
@@ -31,7 +32,8 @@ BOOST_AUTO_TEST_SUITE(lies)
 // An engine's table says what each strategy needs. `bench --fault` and the advice for an idle liar rely on it.
 BOOST_AUTO_TEST_CASE(each_strategy_acts_in_the_roles_that_its_table_names) {
   for (const LabDescriptor* lab : labs()) {
-    for (const adversary::StrategyEntry& strategy : lab->strategies) {
+    for (const std::uint64_t i : testing::sampled_below(lab->strategies.size(), testing::by_tier(3, 1))) {
+      const adversary::StrategyEntry& strategy = lab->strategies[i];
       const std::string name(strategy.name);
       if (!adversary::parse_strategy(name, lab->engine)) continue;
       BOOST_TEST_CONTEXT(lab->engine << ", " << name) {

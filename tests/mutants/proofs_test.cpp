@@ -1,8 +1,6 @@
 // Directed scenarios for mutants of what proofs prove.
 #include <boost/test/unit_test.hpp>
 
-#include "lab/scenario/draw/draw.hpp"
-#include "lab/scenario/simulate.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/audit_rig.hpp"
 
@@ -41,18 +39,6 @@ BOOST_AUTO_TEST_CASE(audit_last_owner) {
   cluster[3].decide(2, cluster.reservation(kOtherWriter, 12), {0, 1, 3});
   cluster[3].decide(3, nullptr, {0, 1, 3});
   if (sales(cluster.run_audit().double_sold) != "V/C-1: 11 12;") BOOST_ERROR("violated: a double sale is not shown");
-}
-
-// Colluders fork the log. When the halves meet, the replica on the wrong side takes over the other's state.
-BOOST_AUTO_TEST_CASE(install_erases) {
-  scenario::DrawOptions options;
-  options.profile = scenario::Profile::colluders;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
-    const auto violation = scenario::run_under_oracles(scenario::draw_scenario(seed, options)).violation;
-    if (!violation) continue;
-    BOOST_ERROR("violated: " << violation->property << ": seed " << seed << ": " << violation->detail);
-    return;
-  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(the_commands_meet_the_rules_of_fencing) {
 // some random ones for larger groups. To run all: `breakwater sim --profile twins --seeds 1..16384`.
 BOOST_AUTO_TEST_CASE(twins) {
   Sums sums;
-  for (std::uint64_t seed = 1; seed <= 16'384; seed += 293) {
+  for (std::uint64_t seed = 1; seed <= 16'384; seed += testing::by_tier(881, 293)) {
     scenario::DrawOptions options;
     options.profile = scenario::Profile::twins;
     options.commands = 30;
@@ -181,7 +181,7 @@ BOOST_AUTO_TEST_SUITE(simulator)
 
 BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
   RunResult previous;
-  for (const std::uint64_t seed : testing::sampled_seeds(4)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(2, 4))) {
     const RunResult once = scenario::run_under_oracles(scenario::draw_scenario(seed, mixed())),
                     again = scenario::run_under_oracles(scenario::draw_scenario(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);

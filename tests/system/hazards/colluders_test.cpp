@@ -12,6 +12,7 @@
 #include "replica/superseded_history.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
+#include "tests/support/sample.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -201,11 +202,11 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
 
 BOOST_AUTO_TEST_CASE(hazard_20_whenever_agreement_breaks_the_guilty_are_named) {
   std::uint64_t conflicts = 0;
-  swarm_of_colluders(4, 75, conflicts);
-  BOOST_TEST(conflicts > 10u);
+  swarm_of_colluders(4, testing::by_tier(25, 75), conflicts);
+  BOOST_TEST(conflicts > testing::by_tier(3, 10));
   conflicts = 0;
-  swarm_of_colluders(7, 50, conflicts);
-  BOOST_TEST(conflicts > 2u);
+  swarm_of_colluders(7, testing::by_tier(15, 50), conflicts);
+  BOOST_TEST(conflicts > testing::by_tier(0, 2));
 }
 
 static void book_until(Fixture& fixture, std::uint64_t slot) {

@@ -153,7 +153,7 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, 
 
 // Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
-  for (const std::uint64_t seed : testing::sampled_seeds(10)) {
+  for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(4, 10))) {
     Random random(seed);
     std::vector<scenario::Step> steps;
     for (int times = 0; times < 3; ++times) {
@@ -202,7 +202,7 @@ BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
 
 BOOST_DATA_TEST_CASE(hazard_27_crash_in_mid_checkpoint, kVictims, victim) {
   const std::vector<std::uint64_t> checkpoints = calls_of(victim).checkpoints;
-  for (const std::uint64_t i : testing::sampled_below(checkpoints.size(), 5))
+  for (const std::uint64_t i : testing::sampled_below(checkpoints.size(), testing::by_tier(15, 5)))
     expect_all_hold_at_commit(victim, checkpoints[i]);
 }
 

@@ -123,7 +123,7 @@ BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
 
 // For more seeds: BREAKWATER_SEEDS=2000 build/release/tests/test_hazards --run_test=laggards
 BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
-  for (const std::uint64_t seed : testing::sampled_seeds(30)) run_world(seed);
+  for (const std::uint64_t seed : testing::sampled_seeds(testing::by_tier(10, 30))) run_world(seed);
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_follower_is_seen_to_have_caught_up_though_its_answers_were_lost) {

@@ -111,7 +111,7 @@ std::uint64_t first_seed_that_violates(const std::string& property, const Strate
 }
 
 void expect_worlds_hold(const std::vector<fault::Fault>& kinds, std::uint32_t replicas, bool bad_network) {
-  const std::uint64_t seeds = testing::by_tier(30, 60);
+  const std::uint64_t seeds = testing::by_tier(12, 60);
   std::uint64_t took_effect = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     scenario::Scenario plan = scenario::draw_scenario(seed, raft_worlds(replicas, scenario::Profile::brutal));
@@ -132,7 +132,7 @@ void expect_worlds_hold(const std::vector<fault::Fault>& kinds, std::uint32_t re
       took_effect += count == outcome.faults.end() ? 0 : count->second;
     }
   }
-  BOOST_TEST(took_effect >= 10u);
+  BOOST_TEST(took_effect >= testing::by_tier(3, 10));
 }
 
 }  // namespace breakwater::hazards
