@@ -96,10 +96,12 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   // It may also tell its peers of a false state. With a service of one's own, the audit cannot tell that it lies.
   if (!report.knows_service && !world_.options().byzantine.empty())
     std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("found that its state"); });
-  // A store that waits for its repair lacks decisions, as a missing one does. A silent liar's store waits for ever.
-  const bool has_losses = std::ranges::any_of(
-      report.damage, [&](const audit::Damage& damage) { return world_.host(damage.replica.value).has_losses(); });
-  if (problem.empty() && report.missing.empty() && !has_losses && !report.uncertainties.empty())
+  for (const audit::Damage& damage : report.damage) {  // a silent liar's store waits for its repair for ever
+    const std::uint32_t id = damage.replica.value;
+    if (world_.host(id).has_losses())
+      std::erase(report.uncertainties, fmt::format("the store of replica {} is damaged or was altered", id));
+  }
+  if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
     problem = "the audit is uncertain about a sound group: " + report.uncertainties.front();
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
