@@ -120,12 +120,12 @@ BOOST_AUTO_TEST_CASE(an_attempt_with_only_a_key_does_not_execute_later) {
   Client hasty({.dir = dir, .client = "desk-2", .timeout = 2s});
   while (hasty.execute(booking::ShowEpoch{}).status != Status::executed) continue;  // the client connects
   signal_replicas(SIGSTOP);
-  const Client::Answer given_up = hasty.execute(reserve("paused", "f"), Call{"only-a-key"});
+  const Client::Answer given_up = hasty.execute(reserve("paused", "h"), Call{"only-a-key"});
   std::this_thread::sleep_until(given_up.call.deadline.value_or({}));
   signal_replicas(SIGCONT);
   BOOST_TEST_REQUIRE(given_up.status != Status::executed);
   Client patient({.dir = dir, .client = "desk-2"});
-  BOOST_TEST(patient.execute(reserve("paused", "f"), given_up.call).error == ErrorCode::deadline_passed);
+  BOOST_TEST(patient.execute(reserve("paused", "h"), given_up.call).error == ErrorCode::deadline_passed);
 }
 
 BOOST_AUTO_TEST_CASE(a_call_can_ask_for_no_deadline) {

@@ -7,7 +7,7 @@
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
-#include "store/damage/losses.hpp"
+#include "store/content_check.hpp"
 #include "store/repair.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
@@ -171,8 +171,8 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
             if (may_lack_certificate && line.contains("audit again after the next checkpoint")) return true;
             return line.contains("audit again when every replica") || std::ranges::count(whole.uncertainties, line) > 0;
           });
-          for (const auto& [id, disk] : disks) {  // only this audit reads the leaves, which a fault may have damaged
-            if (disk.get(Table::meta, as_bytes(Losses::kKey)).value())
+          for (auto& [id, disk] : disks) {  // only this audit reads the leaves, which a fault may have damaged
+            if (check_content(disk).value().has_losses)
               std::erase(report.uncertainties,
                          fmt::format("the store of replica {} is damaged or was altered", id.value));
           }
