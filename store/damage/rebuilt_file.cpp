@@ -8,6 +8,7 @@
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/mapped_file.hpp"
 #include "store/lmdb/table_walk.hpp"
+#include "store/repair.hpp"
 #include "store/wal/wal.hpp"
 
 namespace breakwater {
@@ -16,11 +17,23 @@ namespace {
 
 constexpr const char* kUnknownEnd = "it is not known which transaction was its last";
 
+// Whether the file provably names no log, and no log is newer than the file. A damaged record may be the manifest.
+bool needs_no_log(const std::filesystem::path& directory, const lmdb::PageFile& file) {
+  bool may_hide_manifest = false;
+  lmdb::walk_table(file, Table::meta, {}, [&](ByteView key, ByteView sealed) {
+    may_hide_manifest = !as_text(key).starts_with(kFirstStateKey) && !unseal_value(Table::meta, key, sealed);
+    return !may_hide_manifest;
+  });
+  const std::optional<StoreHead> head = head_of(file, file.newest()).value_or(std::nullopt);
+  return !may_hide_manifest && head && WalFile::newest_generation(directory) <= head->transactions;
+}
+
 // Returns the records that are newer than LMDB's.
 std::expected<Memtable, StoreError> logged_records(const std::filesystem::path& directory, const lmdb::PageFile& file) {
   const StoreError unknown{kUnknownEnd};
   const auto manifest = meta_value(file, file.newest(), as_bytes(kWalManifestKey));
   if (!manifest || check_meta_pages(file, last_good_transaction(directory))) return std::unexpected(unknown);
+  if (!*manifest && !needs_no_log(directory, file)) return std::unexpected(unknown);
   if (!*manifest) return Memtable();
 
   const auto log = Wal::replay(directory, **manifest, OpenMode::read_only);

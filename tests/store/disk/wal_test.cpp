@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/random.hpp"
+#include "replica/repair/rebuild.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/store/disk/calls.hpp"
 #include "tests/store/disk/history.hpp"
@@ -49,6 +50,22 @@ struct Voter {
     const auto disk = WalDisk::open(copy.store(), OpenMode::read_write);
     BOOST_TEST(disk.has_value() == is_sound);
     return disk ? std::optional(content_of(**disk)) : std::nullopt;
+  }
+
+  // Whether a replica starts on these files, after a flip in the last byte of each copy of `text` in data.mdb.
+  bool starts_after_flip(const Bytes& log, Bytes data, std::string_view text) {
+    on_disk_call = nullptr;
+    BOOST_REQUIRE(as_text(data).contains(text));
+    for (std::size_t at = 0; (at = as_text(data).find(text, at)) != std::string_view::npos; ++at)
+      data[at + text.size() - 1] ^= 1;
+    copy.clear();
+    std::filesystem::create_directory(copy.store());
+    write_to_file(copy.store() / "data.mdb", data);
+    write_to_file(copy.store() / "wal", log);
+    if (open_trusted(copy.store(), running.store.identity(), {std::bind_back(rebuild_store, AgreedTime())})) return true;
+    BOOST_TEST(content_of_file(copy.store() / "wal") == log);
+    BOOST_TEST(content_of_file(copy.store() / "data.mdb") == data);
+    return false;
   }
 
   Scratch scratch, copy;
@@ -170,6 +187,23 @@ BOOST_AUTO_TEST_CASE(a_log_without_a_manifest_is_deleted_only_if_it_was_flushed)
   write_to_file(copy.store() / "data.mdb", stopped);
   write_to_file(copy.store() / "wal", file("wal"));
   BOOST_TEST(!WalDisk::open(copy.store(), OpenMode::read_write).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_damaged_key_of_the_manifest_does_not_mean_that_there_is_no_log) {
+  commit({Table::evidence, to_bytes("a proof"), Bytes{1}});
+  commit({Table::journal, Bytes{0}, Bytes(WalFile::kFileBytes / 2)});  // too large for the log, so all votes are flushed
+  commit({Table::journal, Bytes{0}, Bytes{1}});
+  BOOST_TEST(starts_after_flip(file("wal"), file("data.mdb"), "a proof"));
+  BOOST_TEST(!starts_after_flip(file("wal"), file("data.mdb"), std::string_view("\3\0wal", 5)));
+}
+
+BOOST_AUTO_TEST_CASE(a_repair_does_not_make_an_old_copy_look_new) {
+  commit({Table::evidence, to_bytes("a proof"), Bytes{1}});
+  running.disk = nullptr;
+  const Bytes stopped = file("data.mdb");
+  running = open_trusted(scratch.store(), running.store.identity()).value();
+  for (std::uint8_t n = 0; n < 2; ++n) commit({Table::journal, Bytes{n}, Bytes{n}});
+  BOOST_TEST(!starts_after_flip(file("wal"), stopped, "a proof"));
 }
 
 BOOST_AUTO_TEST_CASE(a_batch_enters_the_log_once_and_lmdb_once) {
