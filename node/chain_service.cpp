@@ -2,6 +2,7 @@
 
 #include "net/codec/transfer.hpp"
 #include "replica/reconfig/codec/codec.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
@@ -37,7 +38,7 @@ void ChainService::take_state_request(const FromClient& from, ByteView frame) {
 
 void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
   if (const auto* request = std::get_if<CatchUpRequest>(&body)) {
-    if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.replica().executed())
+    if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.participant().executed())
       count_newcomer_request(from.client);
     return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
   }
@@ -45,12 +46,12 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
   if (const auto* about_chain = std::get_if<ChainRequest>(&body)) {
     answer = parts_.reconfigurator.answer(*about_chain);
   } else if (const auto* question = std::get_if<GroupQuery>(&body); question != nullptr && from.client <= kLastClient) {
-    if (parts_.reconfigurator.replica().is_repairing()) return;  // it has no state to answer from
     const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
-    GroupReport report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
-    if (is_operator && question->with_next_keys) note_refused_keys(report);
-    report.catch_up_requests = catch_up_requests_;
-    answer = std::move(report);
+    auto report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
+    if (!report) return;
+    if (is_operator && question->with_next_keys) note_refused_keys(*report);
+    report->catch_up_requests = catch_up_requests_;
+    answer = std::move(*report);
   } else {
     return refuse(RejectReason::not_permitted);
   }
@@ -63,7 +64,7 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
       !parts_.host.has_role(from.client, ClientRole::operator_role))
     return refuse(RejectReason::not_permitted);
   const ReplicaId as = parts_.host.message_sender().learner_at(from);
-  Replica& replica = parts_.reconfigurator.replica();
+  Participant& replica = parts_.reconfigurator.participant();
   const auto admitted = replica.admit(message(as));
   if (!admitted) return refuse(admitted.error());
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
@@ -82,13 +83,14 @@ void ChainService::note_refused_keys(const GroupReport& report) {
     parts_.log.warn("this replica gives no keys for the next configuration: {}", why);
 }
 
-void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
+void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.participant().count_rejected(reason); }
 
 // A change may replace every member that this replica knows. Then only those that the approved plan adds can tell it
 // that the change has happened. They get no more trust than anybody else: only an end certificate counts.
 void ChainService::ask_planned_members(Clock::time_point now) {
   const Chain& chain = parts_.reconfigurator.chain();
-  const PlannedChange* const plan = parts_.reconfigurator.replica().group().plan();
+  const Replica* const replica = parts_.reconfigurator.replica();
+  const PlannedChange* const plan = replica == nullptr ? nullptr : replica->group().plan();
   if (plan == nullptr || plan->ends != chain.latest().name) return planned_discovery_.stop();
 
   Configuration added = plan->next;
@@ -108,7 +110,8 @@ void ChainService::tick() {
       parts_.host.transport().open_links().count() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
   // Keep asking at the end of the latest known configuration. A liar may have sent its end vote to one member only,
   // which has moved on. A learner may have missed the announcement, and its links to members that leave stay open.
-  const bool waits_at_reconfiguration = reconfigurator.replica().group().end() &&
+  const bool waits_at_reconfiguration = reconfigurator.replica() != nullptr &&
+                                        reconfigurator.replica()->group().end() &&
                                         reconfigurator.chain_entry().name == reconfigurator.chain().latest().name;
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
   if (!any_discovery_.is_running() && now - reached_quorum_at_ >= Discovery::kAfter)

@@ -6,6 +6,7 @@
 #include "net/codec/transfer.hpp"
 #include "node/node.hpp"
 #include "replica/reconfig/codec/codec.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
@@ -21,14 +22,14 @@ std::chrono::nanoseconds verification_time() { return std::chrono::nanoseconds(I
 void Node::on_hint(ReplicaId peer, const Hint& hint) {
   if (const auto* echo = std::get_if<Echo>(&hint)) return on_echo(peer, *echo);
   const auto* auths = std::get_if<RelayedAuths>(&hint);
-  if (auths == nullptr) return replica_.count_rejected(RejectReason::unexpected_message);
+  if (auths == nullptr) return participant_.count_rejected(RejectReason::unexpected_message);
   for (const RelayedAuth& auth : *auths) on_relayed_auth(auth);
 }
 
 void Node::on_echo(ReplicaId peer, const Echo& echo) {
   timing_estimator_.take(peer, echo, parts_.clocks.steady());
   if (echo.is_answer) link_watch_.answered(peer, parts_.clocks.steady());
-  if (echo.state && quorums_.has(peer)) states_.heard(peer, *echo.state, replica_.executed());
+  if (echo.state && quorums_.has(peer)) states_.heard(peer, *echo.state, participant_.executed());
   if (quorums_.has(peer)) parts_.metrics.disk().heard(peer, echo.sync_us);
   twins_.heard(peer, echo, parts_.clocks.steady());
   if (!echo.is_answer) send_echo(peer, {echo.sent, true, states_.latest_root()});
@@ -50,13 +51,15 @@ void Node::on_hint(const FromClient& from, const Hint& hint) {
 
   if (const auto* auth = std::get_if<DirectAuth>(&hint)) {
     parts_.host.routes().asked(from.client, auth->request.number, from.route);  // the client may have several processes
-    replica_.add_request_auth(from.client, version, auth->request);
-    replica_.expect_request({from.client, auth->request.number}, auth->primary);
+    if (replica_ != nullptr) {
+      replica_->add_request_auth(from.client, version, auth->request);
+      replica_->expect_request({from.client, auth->request.number}, auth->primary);
+    }
     auth_relay_.set_key(from.client, version, session_of(auth->request.number), auth->key);
   } else if (std::holds_alternative<Echo>(hint)) {
-    replica_.count_rejected(RejectReason::unexpected_message);
+    participant_.count_rejected(RejectReason::unexpected_message);
   } else if (!auth_relay_.hold(from.client, std::get<RelayedAuths>(hint))) {
-    replica_.count_rejected(RejectReason::sender_mismatch);
+    participant_.count_rejected(RejectReason::sender_mismatch);
   }
 }
 
@@ -70,13 +73,13 @@ void Node::relay_auths(const Batch& proposed) {
 
 void Node::on_relayed_auth(const RelayedAuth& auth) {
   const auto client = parts_.host.clients().find(auth.client);
-  if (client == parts_.host.clients().end()) return replica_.count_rejected(RejectReason::unknown_client);
+  if (client == parts_.host.clients().end()) return participant_.count_rejected(RejectReason::unknown_client);
   switch (auth_relay_.check(auth, client->second.version)) {
     case AuthRelay::Verdict::no_key: return;  // this replica has restarted, or was primary when the key was sent
-    case AuthRelay::Verdict::bad_mac: return replica_.count_rejected(RejectReason::bad_mac);
+    case AuthRelay::Verdict::bad_mac: return participant_.count_rejected(RejectReason::bad_mac);
     case AuthRelay::Verdict::authentic: break;
   }
-  replica_.add_request_auth(auth.client, client->second.version, auth.request);
+  if (replica_ != nullptr) replica_->add_request_auth(auth.client, client->second.version, auth.request);
 }
 
 // Handles the frame, and charges its sender, if it is a hint.
@@ -100,7 +103,7 @@ void Node::enqueue(const FromReplica& from, ByteView frame) {
   if (!votes()) link_watch_.answered(from.replica, arrival);
   if (!admission_queue_.admits(peer, frame.size(), now)) return;
   if (!parts_.host.has_same_settings(from)) {
-    replica_.count_rejected(RejectReason::wrong_cluster);
+    participant_.count_rejected(RejectReason::wrong_cluster);
     return admission_queue_.drain(peer, {frame.size()}, now);
   }
 
@@ -108,13 +111,13 @@ void Node::enqueue(const FromReplica& from, ByteView frame) {
   if (take_hint(from.replica, peer, frame, now)) return;
 
   // A learner has no use for votes, unless it has asked a member to push them.
-  const bool expects_votes = !replica_.is_repairing() && (votes() || parts_.reconfigurator.learner()->subscribes());
+  const bool expects_votes = replica_ != nullptr && (votes() || parts_.reconfigurator.learner()->subscribes());
   if (!expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame))
     return admission_queue_.drain(peer, {frame.size()}, now);
 
   // A request for state is slow to decode. But while this replica is behind, the frame may be an answer that it needs.
-  if (replica_.is_overdrawn(from.replica) && !admission_queue_.is_behind && is_transfer_frame(frame)) {
-    replica_.count_rejected(RejectReason::throttled);
+  if (participant_.is_overdrawn(from.replica) && !admission_queue_.is_behind && is_transfer_frame(frame)) {
+    participant_.count_rejected(RejectReason::throttled);
     return admission_queue_.drain(peer, {frame.size()}, now);
   }
   admission_queue_.push(peer, {Bytes(frame.begin(), frame.end()), {}, arrival}, frame.size(), now);
@@ -148,7 +151,7 @@ void Node::on_frame(const Principal& principal, const Input& input) {
 }
 
 bool Node::reject(RejectReason reason) {
-  replica_.count_rejected(reason);
+  participant_.count_rejected(reason);
   return false;
 }
 
@@ -166,13 +169,13 @@ bool Node::on_replica_frame(ReplicaId from, ByteView frame) {
   }
 
   parts_.metrics.note_vote(from, **message);  // before the engine, which drops votes after a decision
-  const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
+  const std::expected<MessagePtr, RejectReason> admitted = participant_.admit(*message, from);
   if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
 
   Authenticated checked = parts_.host.engine().authenticator().authenticate(*admitted, from);
   peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
-  return replica_.step(std::move(checked));
+  return participant_.step(std::move(checked));
 }
 
 bool Node::on_client_frame(const FromClient& from, ByteView frame, Clock::time_point arrived) {
@@ -197,7 +200,7 @@ bool Node::on_client_frame(const FromClient& from, ByteView frame, Clock::time_p
 
 // Charges the client for the verification before a worker begins it, so that no client gets more than its budget.
 bool Node::on_request(RequestPtr request, Clock::time_point arrived) {
-  const bool uses_workers = pool_.threads() > 0 && is_leading(replica_.status().role);
+  const bool uses_workers = pool_.threads() > 0 && is_leading(participant_.status().role);
   if (!uses_workers && pool_.empty()) return submit({std::move(request), std::nullopt, arrived});
 
   const Principal client = Principal::of(request->client);
@@ -213,7 +216,7 @@ bool Node::submit(VerificationPool::Entry entry) {
   const RequestKey key{entry.request->client, entry.request->number};
   auto checked = parts_.host.engine().authenticate(std::move(entry.request), entry.check);
   if (!checked) return reject(checked.error());
-  if (!replica_.request(std::move(*checked))) return false;
+  if (replica_ == nullptr || !replica_->request(std::move(*checked))) return false;
   phases_.admitted(key, entry.arrived);
   return true;
 }
@@ -226,8 +229,9 @@ void Node::submit_verified() {
       const Principal client = Principal::of(entry.request->client);
       const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
       const bool has_left = parts_.reconfigurator.member_role() == MemberRole::leaves;
-      const std::optional<RejectReason> refusal = has_left ? RejectReason::not_leader : replica_.admit(*entry.request);
-      if (refusal) replica_.count_rejected(*refusal);
+      const std::optional<RejectReason> refusal =
+          has_left ? RejectReason::not_leader : participant_.admit(*entry.request);
+      if (refusal) participant_.count_rejected(*refusal);
       const bool was_useful = !refusal && submit(std::move(entry));
 
       if (!was_useful) wasted_ += verification_time();
@@ -250,7 +254,7 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   parts_.host.routes().asked(from.client, request.number, from.route);
   if (pool_.holds({request.client, request.number})) return RejectReason::already_pending;
   if (!relay_budget_.allows(from.client)) return RejectReason::overloaded;
-  return replica_.admit(request);
+  return participant_.admit(request);
 }
 
 void Node::send_fresh_status(const FromClient& to) {
@@ -262,12 +266,13 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   if (query.session) parts_.host.routes().heard(from.client, from.route, *query.session);
   const bool is_rate_limited = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
   StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
-  report.last_request =
-      RequestNumber(replica_.application().last_position(from.client, query.session.value_or(kSharedSession)));
+  const auto session = query.session.value_or(kSharedSession);
+  if (replica_ != nullptr)
+    report.last_request = RequestNumber(replica_->application().last_position(from.client, session));
   // Trace events show every client's bookings, so only readers and operators get them.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
-  report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
+  report.events = query.events && may_watch ? trace_buffer_.read(*query.events, participant_.executed()) : "";
   parts_.host.message_sender().send_frame(from.route, encode_frame(report));
 }
 

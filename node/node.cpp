@@ -7,6 +7,7 @@
 
 #include "core/activity.hpp"
 #include "node/host/shared_settings.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
@@ -35,16 +36,18 @@ constexpr int kRoundTripsOfHandOver = 4;
 
 Node::Node(NodeParts parts, std::ostream* trace_file)
     : parts_(std::move(parts)),
+      participant_(parts_.reconfigurator.participant()),
       replica_(parts_.reconfigurator.replica()),
       chain_service_(parts_),
       events_(parts_.log),
-      trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file) {
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file),
+      states_([this] { return replica_ == nullptr ? Digest() : replica_->state_digest(); }) {
   parts_.host.on_reconfigure = [this] {
     // Forget the replicas' budgets, because an id may belong to another machine in the new configuration.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
     enter_configuration();
   };
-  admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
+  admission_queue_.on_drop = [this](RejectReason reason) { participant_.count_rejected(reason); };
   // All anonymous peers share one key, so a bucket would let one of them shut out the others. The transport limits
   // each of their connections instead.
   admission_queue_.unlimited = Principal::of(kAnonymousClient);
@@ -59,9 +62,9 @@ Node::Node(NodeParts parts, std::ostream* trace_file)
     trace_buffer_.tracer().messages().sent(to, message);
   };
   enter_configuration();
-  replica_.add_observer(*this);
-  replica_.add_observer(phases_);
-  replica_.add_observer(trace_buffer_.tracer());
+  participant_.add_observer(*this);
+  participant_.add_observer(phases_);
+  participant_.add_observer(trace_buffer_.tracer());
   // Damaged evidence is skipped here; the store's check at startup has reported it.
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
@@ -83,8 +86,8 @@ void Node::enter_configuration() {
   timing_estimator_ = TimingEstimator(quorums_, peers);
   twins_ = TwinDetector(parts_.self, quorums_, timing_estimator_.echo_period(tick_length_));
   parts_.metrics.disk() = SlowDiskDetector(quorums_.quorum);
-  parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
-  trace_buffer_.tracer().begin_configuration(replica_.executed());
+  parts_.metrics.begin_configuration(std::move(peers), participant_.executed());
+  trace_buffer_.tracer().begin_configuration(participant_.executed());
   states_.begin_configuration(parts_.reconfigurator.chain().latest(), parts_.store);
   resize_pool();
 }
@@ -140,8 +143,8 @@ std::optional<NodeEnd> Node::stop() {
 
 // A leader stays until another replica leads, if the others are a quorum.
 bool Node::is_ready_to_stop() {
-  if (!votes() || replica_.is_paused() || transport().open_links().count() < quorums_.live_quorum()) return true;
-  const EngineStatus status = replica_.status();
+  if (!votes() || participant_.is_paused() || transport().open_links().count() < quorums_.live_quorum()) return true;
+  const EngineStatus status = participant_.status();
   const Clock::time_point now = parts_.clocks.steady();
   if (!hand_over_at_) {
     if (!is_leading(status.role)) return true;
@@ -164,7 +167,7 @@ Node::Clock::time_point Node::wake_time() const {
 }
 
 Node::Clock::time_point Node::engine_wake_time() const {
-  const std::chrono::microseconds time(replica_.wake_time_us());
+  const std::chrono::microseconds time(participant_.wake_time_us());
   return time.count() > 0 ? Clock::time_point(time) : Clock::time_point::max();
 }
 
@@ -192,7 +195,7 @@ std::optional<NodeEnd> Node::act() {
   // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
   // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
   const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
-  const bool ticks_first = was_paused && is_leading(replica_.status().role);
+  const bool ticks_first = was_paused && is_leading(participant_.status().role);
   if (!ticks_first && (has_news_ || parts_.clocks.steady() >= engine_wake_time())) {
     if (auto done = perform(); !done) return end_after(done.error());
   }
@@ -204,12 +207,12 @@ std::optional<NodeEnd> Node::act() {
     if (auto end = check_peer_settings()) return end;
   }
 
-  if (replica_.has_repaired()) return NodeEnd{NodeEnd::Cause::repaired};
+  if (participant_.must_restart()) return NodeEnd{NodeEnd::Cause::repaired};
   if (!parts_.reconfigurator.is_released()) return std::nullopt;
   return NodeEnd{
       NodeEnd::Cause::released,
       fmt::format("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
-                  parts_.host.latest().number, replica_.executed().value)};
+                  parts_.host.latest().number, participant_.executed().value)};
 }
 
 // Moves frames into the admission queue, and counts them. Charges the senders for what arrived besides their frames.
@@ -254,13 +257,14 @@ void Node::account(const Principal& principal, const InputWork& work, bool was_u
 std::expected<void, StoreError> Node::perform() {
   has_news_ = false;
   const auto now_us = static_cast<std::uint64_t>(nanoseconds(parts_.clocks.steady().time_since_epoch()) / 1000);
-  replica_.set_timing({.round_trip_us = timing_estimator_.round_trip_us(),
-                       .is_slow_host = parts_.metrics.disk().is_slow() || timing_estimator_.has_slow_links(),
-                       .now_us = now_us,
-                       .closed_links = transport().closed_links(),
-                       .is_stopping = hand_over_at_ && parts_.clocks.steady() >= *hand_over_at_});
+  participant_.set_timing({.round_trip_us = timing_estimator_.round_trip_us(),
+                           .is_slow_host = parts_.metrics.disk().is_slow() || timing_estimator_.has_slow_links(),
+                           .now_us = now_us,
+                           .closed_links = transport().closed_links(),
+                           .is_stopping = hand_over_at_ && parts_.clocks.steady() >= *hand_over_at_});
   auto done = parts_.reconfigurator.run();
-  const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
+  const auto admitted =
+      done && replica_ != nullptr ? parts_.host.admit(replica_->group()) : std::expected<void, std::string>();
   if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
   return done;
 }
@@ -286,7 +290,7 @@ std::expected<void, StoreError> Node::tick() {
   if (auto kept = save_settings(); !kept) return kept;
   const bool had_slow_links = timing_estimator_.has_slow_links();
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
-    if (!replica_.is_repairing()) echo->second.state = states_.next_root(replica_.executed());
+    if (replica_ != nullptr) echo->second.state = states_.next_root(participant_.executed());
     send_echo(echo->first, echo->second);
   }
   if (timing_estimator_.has_slow_links() && !had_slow_links) {
@@ -296,17 +300,17 @@ std::expected<void, StoreError> Node::tick() {
   watch_links();
   relay_budget_.tick(nanoseconds(parts_.clocks.steady().time_since_epoch()));
 
-  replica_.verify_deferred(parts_.host.engine().authenticator());
+  if (replica_ != nullptr) replica_->verify_deferred(parts_.host.engine().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
   if (!done) return done;
-  const EngineStatus status = replica_.status();
-  admission_queue_.is_behind = status.fetches_state || replica_.is_paused() || replica_.is_repairing();
-  events_.observe(status, replica_.counters(), parts_.clocks.steady());
+  const EngineStatus status = participant_.status();
+  admission_queue_.is_behind = status.fetches_state || participant_.is_paused() || replica_ == nullptr;
+  events_.observe(status, participant_.counters(), parts_.clocks.steady());
   parts_.metrics.observe(status);
   trace_buffer_.tracer().observe(status);
   if (status.quarantined && !status.old_copy) states_.add_mismatch(parts_.self, status.executed);
-  if (replica_.is_paused()) return {};
+  if (participant_.is_paused()) return {};
   return states_.save(parts_.store);
 }
 
@@ -361,13 +365,13 @@ NodeEnd Node::end_after(const StoreError& failure) const {
   if (failure.store_is_sound || !votes()) return {NodeEnd::Cause::failure, failure.message};
   return {NodeEnd::Cause::failure,
           fmt::format("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
-                      failure.message, replica_.executed().value)};
+                      failure.message, participant_.executed().value)};
 }
 
 // --- who may vote
 
 std::optional<NodeEnd> Node::check_rollback() const {
-  const EngineStatus status = replica_.status();
+  const EngineStatus status = participant_.status();
   if (!status.old_copy) return std::nullopt;
   return NodeEnd{
       NodeEnd::Cause::old_copy,
@@ -416,7 +420,7 @@ std::optional<NodeEnd> Node::check_peer_settings() {
 // slot has executed. The second case is for a Raft follower, which hears only its leader.
 std::expected<void, StoreError> Node::save_settings() {
   if (are_settings_saved_ || !votes()) return {};
-  if (last_heard_.size() + 1 < quorums_.quorum && replica_.executed() == parts_.cluster.first_state.slot) return {};
+  if (last_heard_.size() + 1 < quorums_.quorum && participant_.executed() == parts_.cluster.first_state.slot) return {};
   auto kept = parts_.store.save_settings(store_identity(parts_.cluster, parts_.self).settings);
   if (!kept && !kept.error().no_space) return kept;
   are_settings_saved_ = kept.has_value();

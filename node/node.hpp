@@ -150,7 +150,8 @@ class Node final : private ReplicaObserver {
   NodeEnd end_after(const StoreError& failure) const;
 
   NodeParts parts_;
-  Replica& replica_;
+  Participant& participant_;
+  Replica* const replica_;  // see Reconfigurator::replica()
   ChainService chain_service_;
   Quorums quorums_;  // of the latest configuration
   Clock::time_point configuration_since_;
@@ -162,7 +163,7 @@ class Node final : private ReplicaObserver {
   EventLog events_;
   TraceBuffer trace_buffer_;
   PhaseTimer phases_{parts_.self, parts_.clocks};
-  StateComparison states_{[this] { return replica_.state_digest(); }};
+  StateComparison states_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // the cached report with a state digest, for clients other than operators
   Clock::time_point next_digest_;

@@ -8,6 +8,7 @@
 #include "node/monitoring/systemd.hpp"
 #include "node/node.hpp"
 #include "node/old_copy.hpp"
+#include "replica/replica.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {
@@ -49,7 +50,7 @@ class ProcessDriver {
   }
 
   std::expected<int, ConfigError> exit_code_of(const NodeEnd& end) const {
-    const std::uint64_t slot = parts_.reconfigurator.replica().executed().value;
+    const std::uint64_t slot = parts_.reconfigurator.participant().executed().value;
     switch (end.cause) {
       case NodeEnd::Cause::stopped:
         if (signal_) parts_.log.info("stopping on signal {} at slot {}", *signal_, slot);
@@ -109,7 +110,8 @@ class ProcessDriver {
   // Writes the reconfigurations and clients that cluster.toml lacks. A failure is only logged.
   void save_chain() {
     const Chain& chain = parts_.reconfigurator.chain();
-    const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
+    const Replica* const replica = parts_.reconfigurator.replica();
+    const std::pair known(chain.reconfigurations().size(), replica == nullptr ? 0 : replica->group().changes());
     if (saved_ == known) return;
 
     constexpr std::chrono::seconds kLockTimeout{0};  // votes must not wait for another writer of the file

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "breakwater/version.hpp"
+#include "node/found_damage.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/host_waiter.hpp"
 #include "node/last_error.hpp"
@@ -17,7 +18,7 @@
 #include "node/process_driver.hpp"
 #include "node/restore_marks.hpp"
 #include "replica/command_failure.hpp"
-#include "replica/repair/rebuild.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "sdk/config/key_files.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "sdk/config/user_error.hpp"
@@ -25,7 +26,6 @@
 #include "store/layout.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/memory_disk.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -62,7 +62,7 @@ struct HostParts {
   HostWaiter& waiter;
   HealthListener& health;
   std::optional<ExitOnStopSignal>& starting;
-  Repair& repair;  // what the last run knew of damage
+  std::optional<FoundDamage>& found;  // what the last run knew of damage
 };
 
 // Checks that the replica's key file can be read, before the store is opened. The reconfigurator checks more.
@@ -92,7 +92,7 @@ Inputs read_inputs(const ReplicaOptions& options) {
   return {options, std::move(cluster), data_dir};
 }
 
-void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
+void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Participant& replica) {
   const std::optional<Member>& self = host.address();
   const std::string listeners = self ? fmt::format("replicas at {}, clients at {}",
                                                    tcp_endpoint(host.listen_host(self->host), self->replica_port),
@@ -124,27 +124,24 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
                               in.cluster.chain());
   if (!reconfigurator && host.transport_error()) return run_failure(host.transport_error()->message, true);
   if (!reconfigurator) return run_failure(reconfigurator.error());
-  if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted)
-    return run_failure(admitted.error());
+  if (const Replica* const replica = (*reconfigurator)->replica()) {
+    if (const auto admitted = host.admit(replica->group()); !admitted) return run_failure(admitted.error());
+  }
   while (const auto error = host.transport().listen()) {
     if (!error->is_transient) return run_failure(error->message);
     parts.waiter.pause(error->message, parts.health);
   }
   if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
-  announce(log, in, host, (*reconfigurator)->replica());
+  announce(log, in, host, (*reconfigurator)->participant());
   parts.starting.reset();
 
   const auto warn = [&](const std::string& line) { log.warn("{}", line); };
   const auto scrubber = disk == nullptr ? nullptr : std::make_unique<Scrubber>(in.lasting_data_dir() / "store", warn);
-  const auto keep_for_repair = [&](const StoreDamage& damage) {
-    if (!disk->check_in_place()) return;
-    parts.repair.damage = damage.what;
-    parts.repair.memory = disk->abandon();
-    for (Record& leaf : (*reconfigurator)->replica().leaves_for(damage.leaf_holes))
-      parts.repair.memory.insert(std::make_shared<Record>(std::move(leaf)));
-  };
   ProcessParts process{"./cluster.toml", noted_stop_signal, &parts.health};
-  if (disk != nullptr) process.on_damage = keep_for_repair;
+  if (disk != nullptr)
+    process.on_damage = [&](const StoreDamage& damage) {
+      parts.found = abandon_store(*disk, **reconfigurator, damage);
+    };
   const auto code = run_node(
       {options.id, in.cluster, store, host, **reconfigurator, log, metrics, *machine, scrubber.get()}, process);
   return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
@@ -178,10 +175,9 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   if (!options.reader && !has_store_file(in.data_dir / "store")) return lost_store(in);
   announce_check(log, in.data_dir / "store");
   Metrics metrics(options.clocks);
-  auto opened = open_trusted(in.data_dir / "store", identity, parts.repair);
+  auto opened = open_trusted(in.data_dir / "store", identity, options.clocks.wall_time(), parts.found);
   if (!opened) return run_failure(opened.error());
-  parts.repair = {parts.repair.rebuild};
-  if (const auto read = opened->disk->remember_promises(); !read) return run_failure(read.error());
+  parts.found.reset();
   opened->disk->lmdb().use_path(in.lasting_data_dir() / "store");
   if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
   if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same)
@@ -244,15 +240,13 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
     log.warn("{} cannot be written; the replica works without it", (in.data_dir / "pid").string());
   HealthListener health(in.data_dir);
   clear_last_error(in.lasting_data_dir());
-  Repair repair{[&](const Remains& remains, Disk* fresh) {
-    return rebuild_store(remains, fresh, in.options.clocks.wall_time());
-  }};
+  std::optional<FoundDamage> found;
   for (;;) {
-    const RunResult code = attempt(in, {log, waiter, health, starting, repair});
+    const RunResult code = attempt(in, {log, waiter, health, starting, found});
     if (code == kGoOnWithRepair) {
       // Even a replica that must stop first saves what only its memory has.
       if (!noted_stop_signal()) starting.emplace(&lock);
-      else if (repair.damage.empty()) return 0;
+      else if (!found) return 0;
       continue;
     }
     if (code && *code != kOpenStoreAgain) return *code;

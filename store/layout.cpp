@@ -34,6 +34,10 @@ Bytes seal_value(Table table, ByteView key, ByteView value) {
   return sealed;
 }
 
+Record copy_record(Table table, ByteView key, ByteView value) {
+  return {table, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())};
+}
+
 Record sealed(const Record& record) {
   Record out{record.table, record.key, std::nullopt};
   if (record.value) out.value = seal_value(record.table, record.key, *record.value);

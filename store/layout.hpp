@@ -19,6 +19,9 @@ inline constexpr std::uint32_t kStoreFormat = 10;
 std::string_view name_of(Table table);
 std::optional<Table> table_of(std::string_view name);
 
+// Begins the keys in Table::meta under which a restored group keeps its first state, for audits.
+inline constexpr std::string_view kFirstStateKey = "first state ";
+
 // The largest value is a new-view of 16 MiB, or a record derived from one.
 inline constexpr std::size_t kMaxValueBytes = std::size_t{32} << 20;
 
@@ -26,6 +29,7 @@ inline constexpr std::size_t kChecksumBytes = 16;
 // A sealed value is a checksum over (table, key, value), then the value. So a value that moves to another key
 // or table counts as damaged, just like a value with a flipped bit.
 Bytes seal_value(Table table, ByteView key, ByteView value);
+Record copy_record(Table table, ByteView key, ByteView value);
 // Returns the record with its value sealed, as it is stored.
 Record sealed(const Record& record);
 // Returns nothing if the value is damaged or too long. The view points into `sealed`.

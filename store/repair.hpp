@@ -6,9 +6,6 @@
 
 namespace breakwater {
 
-// Begins the keys in Table::meta under which a restored group keeps its first state, for audits.
-inline constexpr std::string_view kFirstStateKey = "first state ";
-
 // Returns the erasures of the oldest archived slots up to `last`, as many as suit one transaction. So a caller that
 // repeats this until there are none never leaves a gap. Returns nothing if the store fails.
 std::optional<std::vector<Record>> erasures_up_to(const Store& store, SequenceNumber last);

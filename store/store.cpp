@@ -218,7 +218,8 @@ std::expected<void, StoreError> Store::commit_sealed(std::vector<Record>& record
 }
 
 // Updates `head` for a transaction. A replaced value is subtracted by its stored checksum, which is not verified here.
-// If that checksum was damaged while the store was open, the digest becomes wrong, and the next start detects it.
+// A replica's disk has the checksums of promises in memory. If another one was damaged while the store was open, the
+// digest of its table becomes wrong, and a repair sets it right.
 std::expected<void, StoreError> Store::count(std::span<const Record> records, StoreHead& head) const {
   for (const Record& record : records) {
     if (record.value) head.of(record.table).add(*record.value);

@@ -13,10 +13,10 @@
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/old_copy.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "sdk/config/shell_path.hpp"
 #include "store/files/input_file.hpp"
 #include "store/lmdb/salvage.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -110,8 +110,8 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file,
   const std::string remedy = fmt::format("; put it aside: mv {} {}", shell_path(directory), shell_path(former_dir));
   // Forget the old store's write failure, unless the directory or a link exists: it may be a disk that is not mounted.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
-  const auto opened = or_throw(open_checked(directory, remedy));
-  auto store = or_throw(Store::open(*opened.disk, store_identity(cluster.config, id)));
+  const auto disk = or_throw(open_sound(directory, remedy));
+  auto store = or_throw(Store::open(*disk, store_identity(cluster.config, id)));
   if (!store.is_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), remedy));
   clear_old_copy_mark(directory);
   or_throw(audit::fill(store, file, cluster.config.chain(), votes));

@@ -22,11 +22,11 @@
 #include "node/old_copy.hpp"
 #include "node/os/clocks.hpp"
 #include "node/os/replica_lock.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/input_file.hpp"
 #include "store/lmdb/intact_records.hpp"
 #include "store/memory_disk.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -95,8 +95,8 @@ ExportedStore examine_source(const ClusterDir& cluster, const ExportSource& sour
     store.owner = owner_by_identity(cluster, store, *found);
   store.runs = store.is_in_place ? is_running(cluster, store.owner) : is_locked(store.directory);
   if (store.runs) return store;
-  if (const FileCheck found = or_throw(check_in_child(store.directory)).check; !found.sound())
-    store.damage = found.problems().front();
+  if (const Inspection found = or_throw(inspect_store(store.directory)); !std::holds_alternative<Sound>(found.verdict))
+    store.damage = found.check.problems().front();
   return store;
 }
 

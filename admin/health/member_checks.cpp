@@ -9,7 +9,7 @@
 #include "core/text/plural.hpp"
 #include "node/monitoring/store_health.hpp"
 #include "sdk/config/suggested_commands.hpp"
-#include "store/damage/rebuilt_file.hpp"
+#include "store/damage/verdict.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater::doctor {

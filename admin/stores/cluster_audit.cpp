@@ -13,8 +13,8 @@
 #include "admin/stores/store_files.hpp"
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/files/durable_tree.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -36,7 +36,7 @@ struct StoreLocation {
   std::filesystem::path directory;
   bool is_put_aside = false;
   bool is_of_member = true;  // of the latest configuration; set once the chain is known
-  // inspect_store() and open_store() fill the rest. Without `file` or a problem, the store is missing or unused.
+  // inspect_location() and open_store() fill the rest. Without `file` or a problem, the store is missing or unused.
   bool can_be_read = false;
   bool has_other_settings = false;  // its settings differ from cluster.toml
   std::vector<std::string> problems = {};
@@ -58,7 +58,7 @@ std::vector<StoreLocation> store_locations(const ClusterDir& cluster, audit::Unr
 }
 
 // Checks the raw file before LMDB maps it.
-void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
+void inspect_location(const ClusterDir& cluster, StoreLocation& location) {
   const std::filesystem::path& directory = location.directory;
   std::error_code why;
   const std::filesystem::file_type type = std::filesystem::status(directory / kDataFile, why).type();
@@ -73,7 +73,7 @@ void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
     if (!read) location.problems.push_back(read.error().message);
     return;
   }
-  const auto checked = check_in_child(directory);
+  const auto checked = inspect_store(directory);
   if (!checked) {
     location.unread = checked.error().message;
     return;
@@ -148,7 +148,7 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
                                         const Program& program) {
   audit::UnreadableData unread;
   std::vector<StoreLocation> locations = store_locations(cluster, unread);
-  for (const auto step : {inspect_store, open_store}) {
+  for (const auto step : {inspect_location, open_store}) {
     for (StoreLocation& location : locations) {
       try {
         step(cluster, location);

@@ -8,9 +8,9 @@
 namespace breakwater {
 
 // Audits the stores, also while the replicas run. A stopped replica's store may be damaged in any way, so a child
-// process checks it first (store/wal/store_guard.hpp). A problem in one store becomes a finding, and the audit goes on.
-// With a service of one's own, it also asks the replicas that run on this machine for their states.
-// For `progress`, see audit::run_audit(). Throws UserError if there is no store. No store may be open in this process.
+// process checks it first (replica/repair/store_guard.hpp). A problem in one store becomes a finding, and the audit
+// goes on. With a service of one's own, it also asks the replicas that run on this machine for their states. For
+// `progress`, see audit::run_audit(). Throws UserError if there is no store. No store may be open in this process.
 audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& progress,
                            const Program& program = this_program());
 

@@ -10,11 +10,11 @@
 #include "audit/store_report.hpp"
 #include "node/old_copy.hpp"
 #include "node/replica_process.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -92,7 +92,7 @@ void copy_live_store(const std::filesystem::path& from, const std::filesystem::p
     for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
     const Meanwhile meanwhile = copy_live_files(from, to);
     const std::optional<std::string> fault =
-        meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(check_in_child(to)).check.fault;
+        meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(inspect_store(to)).check.fault;
     if (!fault) return;
     if (meanwhile != Meanwhile::nothing && attempt == kCopyAttempts) {
       throw UserError(fmt::format("{} kept changing, and gave no intact copy: {}; try again, or stop its replica first",

@@ -17,8 +17,8 @@
 #include "admin/progress_screen.hpp"
 #include "core/assert.hpp"
 #include "node/host/shared_settings.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/layout.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -70,13 +70,13 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id) {
   return known;
 }
 
-FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
-  const auto verdict = or_throw(check_in_child(cluster.replica_dir(id) / "store"));
-  if (!verdict.exists || (verdict.check.content.empty && verdict.check.sound())) {
+Inspection check_offline(const ClusterDir& cluster, ReplicaId id) {
+  Inspection found = or_throw(inspect_store(cluster.replica_dir(id) / "store"));
+  if (!found.exists || (found.check.content.empty && found.check.sound())) {
     throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
                                 cluster.replica_dir(id).string()));
   }
-  return verdict.check;
+  return found;
 }
 
 std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id) {

@@ -3,8 +3,8 @@
 
 #include "audit/audited_group.hpp"
 #include "node/program.hpp"
+#include "replica/repair/inspection.hpp"
 #include "sdk/config/cluster_dir.hpp"
-#include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/store.hpp"
 #include "store/wal/wal_disk.hpp"
@@ -29,8 +29,8 @@ void expect_stopped(const ClusterDir& cluster, ReplicaId id);
 // Throws UserError for a replica that the cluster does not have, or that runs.
 ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
 
-// Checks the store's pages and values (store/wal/store_guard.hpp). Throws UserError if there is no store.
-FileCheck check_offline(const ClusterDir& cluster, ReplicaId id);
+// Checks the store's pages and values (replica/repair/inspection.hpp). Throws UserError if there is no store.
+Inspection check_offline(const ClusterDir& cluster, ReplicaId id);
 
 // This process lacks the permissions, descriptors or memory to read the store.
 struct UnreadableStore : UserError {

@@ -5,8 +5,8 @@
 #include "audit/history.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/log_output.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/repair.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater::cli {
 
@@ -28,7 +28,7 @@ std::vector<std::string> check_readable(const ClusterDir& cluster, ReplicaId id)
     or_throw(try_reading(cluster.replica_dir(id) / "store"));
     return {};
   }
-  const FileCheck check = check_offline(cluster, id);
+  const FileCheck check = check_offline(cluster, id).check;
   if (check.fault) throw UserError(damaged(cluster, id, check.problems()));
   return check.problems();
 }

@@ -5,9 +5,8 @@
 #include "audit/store_report.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
-#include "replica/repair/rebuild.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/lmdb/blank_store.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater::cli {
 
@@ -73,22 +72,18 @@ void add_contents(Lines& text, const audit::StoreReport& report) {
   if (report.evidence != 0) text.add("{} of evidence", plural(report.evidence, "piece"));
 }
 
-// Whether the replica's next start will begin or continue a repair.
-bool is_fixed_by_a_start(const ClusterDir& cluster, ReplicaId id, const FileCheck& found) {
-  return !found.sound() && can_repair(cluster.replica_dir(id) / "store", {std::bind_back(rebuild_store, AgreedTime())});
-}
-
 CommandResult check(const GlobalOptions& options, const StoreArguments& arguments) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = stopped_replica(cluster, arguments.replica);
-  const FileCheck found = check_offline(cluster, id);
+  const Inspection inspection = check_offline(cluster, id);
+  const FileCheck& found = inspection.check;
   std::vector<std::string> problems = found.problems();
   std::optional<audit::StoreReport> report;
   if (const auto file = found.sound() ? StoreFile::open(cluster, id) : nullptr) {  // an unused store has no contents
     report = audit::read_store(audit_group(cluster.config, file->store(), options.program), file->store());
     problems = report->problems;
   }
-  const bool is_fixed = is_fixed_by_a_start(cluster, id, found);
+  const bool is_fixed = std::holds_alternative<Repairable>(inspection.verdict);
 
   const Json json = {{"replica", id.value},
                      {"sound", problems.empty()},

@@ -16,6 +16,7 @@
 #include "node/process_driver.hpp"
 #include "node/program.hpp"
 #include "node/replica_process.hpp"
+#include "replica/replica.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::feed {
@@ -109,7 +110,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         cluster_.config.chain());
     if (!recovered) give_up(recovered.error());
     Reconfigurator& reconfigurator = **recovered;
-    replica_ = &reconfigurator.replica();
+    replica_ = reconfigurator.replica();  // LearnerFiles has left no losses
     show_slot(replica_->executed());
 
     // Connect to the members.

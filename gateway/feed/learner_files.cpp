@@ -9,7 +9,7 @@
 #include "admin/stores/local_stores.hpp"
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
-#include "replica/repair/rebuild.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "sdk/config/shell_path.hpp"
 #include "store/damage/losses.hpp"
 #include "store/files/durable_file.hpp"
@@ -17,7 +17,6 @@
 #include "store/files/file_modes.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/repair.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater::feed {
 
@@ -87,7 +86,7 @@ void LearnerFiles::lock_dir(const std::filesystem::path& followers, const std::s
 }
 
 void LearnerFiles::open_store(const StoreIdentity& identity) {
-  auto opened = open_trusted(store_dir(), identity, {std::bind_back(rebuild_store, AgreedTime())});
+  auto opened = open_trusted(store_dir(), identity);
   if (opened) {
     if (!forget_lost_slots(opened->store)) return;
     is_store_unused_ = opened->store.is_empty();

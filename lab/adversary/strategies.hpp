@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/quorum.hpp"
-#include "replica/replica.hpp"
+#include "replica/participant.hpp"
 
 namespace breakwater {
 struct ClusterConfig;

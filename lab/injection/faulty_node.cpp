@@ -10,7 +10,7 @@ namespace breakwater {
 void campaign(const NodeParts& parts, std::uint64_t timeout_ticks) {
   const ReplicaRole following = parts.host.latest().descriptor().following_role;
   for (std::uint64_t left = 2 * timeout_ticks; left > 0; --left) {
-    if (parts.reconfigurator.replica().status().role != following) return;
+    if (parts.reconfigurator.participant().status().role != following) return;
     parts.reconfigurator.tick(parts.clocks.wall_time());
   }
 }
@@ -47,7 +47,7 @@ void FaultyNode::add_to(StatusReport& report) const {
 void FaultyNode::attach(Node&, const NodeParts& parts) {
   reconfigurator_ = &parts.reconfigurator;
   faults_->leadership = [this, quorums = Quorums{}]() mutable -> adversary::Leadership {
-    const EngineStatus now = reconfigurator_->replica().status();
+    const EngineStatus now = reconfigurator_->participant().status();
     quorums = host_.latest().quorums();
     return {now.view, now.redirect, host_.latest().descriptor().elects_leader ? nullptr : &quorums};
   };
@@ -94,7 +94,7 @@ void FaultyNode::reply(const Reply& reply) {
 
 // --- what arrives at the replica
 
-void FaultyNode::count_rejected(RejectReason reason) { reconfigurator_->replica().count_rejected(reason); }
+void FaultyNode::count_rejected(RejectReason reason) { reconfigurator_->participant().count_rejected(reason); }
 
 void FaultyNode::receive(const FromReplica& from, ByteView frame, const ReplicaHandler& next) {
   if (links().is_cut(from.replica)) {

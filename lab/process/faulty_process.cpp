@@ -125,7 +125,7 @@ void FaultyProcess::attach(Node& node, const NodeParts& parts) {
   const std::filesystem::path steps = data_dir_ / events::kStepsFileName;
   if (std::error_code missing; !std::filesystem::exists(steps, missing)) return;
   step_recorder_ = std::make_unique<events::StepRecorder>(steps, self_);
-  parts.reconfigurator.replica().add_observer(*step_recorder_);
+  parts.reconfigurator.participant().add_observer(*step_recorder_);
 }
 
 // The first member of a scenario's new group campaigns at once, as in the simulator.

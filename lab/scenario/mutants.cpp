@@ -18,6 +18,7 @@ enum class ShownBy : std::uint8_t {
   attack,         // the shipped attack whose comment names the mutant
   seeds,          // the simulator's default seeds
   hostile_seeds,  // those of its profile `hostile`
+  disk_seeds,     // those of its profile `disk`
   test,           // the directed scenario of the same name in tests/mutants/
 };
 
@@ -61,6 +62,8 @@ std::string command_of(const MutantRow& row, const std::string& name) {
     case ShownBy::attack: return fmt::format("breakwater scenario run {} --mutant {}", attack_on(name), name);
     case ShownBy::seeds: return fmt::format("breakwater sim --mutant {} --first", name);
     case ShownBy::hostile_seeds: return fmt::format("breakwater sim --mutant {} --first --profile hostile", name);
+    case ShownBy::disk_seeds:
+      return fmt::format("breakwater sim --mutant {} --first --profile disk --engine raft --seeds 1..2000", name);
     case ShownBy::test: break;
   }
   return fmt::format("BW_MUTANT={} build/release/tests/test_mutants -t directed/{}", name, row.identifier);

@@ -12,7 +12,8 @@ class SalesWatch final : private ReplicaObserver {
  public:
   // Call it before time begins, and after any other code has set the hook `on_start`. This object must outlive `world`.
   void watch(sim::Cluster& world) {
-    world.hooks().on_start = [this, &world, started = world.hooks().on_start](std::uint32_t host, Replica& replica) {
+    world.hooks().on_start = [this, &world, started = world.hooks().on_start](std::uint32_t host,
+                                                                              Participant& replica) {
       if (started) started(host, replica);
       if (!world.options().is_byzantine(world.host(host).id().value)) replica.add_observer(*this);
     };

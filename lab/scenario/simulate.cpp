@@ -99,7 +99,7 @@ class SimulatedTestbed : public Testbed {
   SequenceNumber executed() override {
     for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
       if (world_.host(host).is_up() && is_trusted(host))
-        executed_ = std::max(executed_, world_.host(host).replica().executed());
+        executed_ = std::max(executed_, world_.host(host).participant().executed());
     }
     return executed_;
   }

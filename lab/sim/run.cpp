@@ -8,6 +8,7 @@
 #include "lab/sim/oracles/reconfig_oracles.hpp"
 #include "lab/sim/reconfiguration_schedule.hpp"
 #include "net/transport/link_watch.hpp"
+#include "replica/replica.hpp"
 #include "sdk/client/retransmission_timer.hpp"
 
 namespace breakwater::sim {
@@ -142,7 +143,8 @@ std::pair<SequenceNumber, SequenceNumber> Run::executed_by_members() {
   std::pair range(SequenceNumber(UINT64_MAX), SequenceNumber(0));
   for (const auto& [id, member] : world_.group().history().latest().configuration.replicas) {
     if (const Host& host = world_.host(id.value); host.is_up() && !host.is_faulty(member))
-      range = {std::min(range.first, host.replica().executed()), std::max(range.second, host.replica().executed())};
+      range = {std::min(range.first, host.participant().executed()),
+               std::max(range.second, host.participant().executed())};
   }
   return range;
 }
@@ -215,7 +217,8 @@ bool Run::is_change_over() {
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
     if (!world_.host(id).is_up() || world_.options().is_byzantine(id)) continue;
     const MemberRole member_role = world_.host(id).reconfigurator().member_role();
-    if (member_role == MemberRole::votes && world_.host(id).replica().group().end()) return false;
+    const Replica* const replica = world_.host(id).reconfigurator().replica();
+    if (member_role == MemberRole::votes && replica != nullptr && replica->group().end()) return false;
     if (member_role == MemberRole::leaves) return false;
   }
   return world_.group_changes().has_begun();

@@ -13,7 +13,7 @@ void SimTracer::note(const std::string& text) const { emit_({"note", now(), std:
 void SimTracer::watch(sim::Cluster& world) {
   world_ = &world;
   emit_configurations();
-  world.hooks().on_start = [this](std::uint32_t host, Replica& replica) { on_start(host, replica); };
+  world.hooks().on_start = [this](std::uint32_t host, Participant& replica) { on_start(host, replica); };
   world.hooks().on_loss = [this](std::uint32_t from, std::uint32_t to, const Message& message, const char* why) {
     if (auto& tracer = hosts_[from].tracer) tracer->messages().lost(world_->host(to).id(), message, why);
   };
@@ -33,7 +33,7 @@ void SimTracer::watch(sim::Cluster& world) {
   world.hooks().on_tick = [this] { on_tick(); };
 }
 
-void SimTracer::on_start(std::uint32_t host, Replica& replica) {
+void SimTracer::on_start(std::uint32_t host, Participant& replica) {
   const ReplicaId id = world_->host(host).id();
   const auto clock = [this] { return now(); };
   hosts_[host].clients.emplace(id, clock, emit_);

@@ -29,7 +29,7 @@ class SimTracer {
   };
 
   std::uint64_t now() const;
-  void on_start(std::uint32_t host, Replica& replica);
+  void on_start(std::uint32_t host, Participant& replica);
   void on_tick();
   void emit_configurations();
   events::Event observe(std::uint32_t host, TracedNode& node);

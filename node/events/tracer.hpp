@@ -8,7 +8,7 @@
 #include "node/events/event_fields.hpp"
 #include "node/events/message_tracer.hpp"
 #include "node/events/slot_sampler.hpp"
-#include "replica/replica.hpp"
+#include "replica/replica_observer.hpp"
 
 namespace breakwater::events {
 

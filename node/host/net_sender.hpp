@@ -6,7 +6,7 @@
 #include "net/transport/transport.hpp"
 #include "node/host/client_routes.hpp"
 #include "node/host/hosted_engine.hpp"
-#include "replica/replica.hpp"
+#include "replica/message_sender.hpp"
 
 namespace breakwater {
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <optional>
 
-#include "replica/replica.hpp"
+#include "replica/participant.hpp"
 
 namespace breakwater {
 

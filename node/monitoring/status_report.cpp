@@ -2,6 +2,8 @@
 
 #include "node/host/shared_settings.hpp"
 #include "node/monitoring/store_health.hpp"
+#include "replica/replica.hpp"
+#include "store/damage/losses.hpp"
 
 namespace breakwater {
 
@@ -34,7 +36,7 @@ void add_counts(StatusReport& report, const ReplicaCounters& replica, const Tran
 }  // namespace
 
 StatusReport make_brief_report(const NodeParts& parts) {
-  EngineStatus status = parts.reconfigurator.replica().status();
+  EngineStatus status = parts.reconfigurator.participant().status();
   StatusReport report;
   report.replica = parts.self;
   report.process = parts.process;
@@ -43,7 +45,7 @@ StatusReport make_brief_report(const NodeParts& parts) {
   report.role = status.role;
   report.view = status.view;
   report.chosen = status.chosen;
-  report.executed = parts.reconfigurator.replica().executed();
+  report.executed = parts.reconfigurator.participant().executed();
   report.stable_checkpoint = status.stable_checkpoint;
   report.suspects = {status.suspects.begin(), status.suspects.end()};
   if (const NodePlugin* const plugin = parts.host.plugin()) plugin->add_to(report);
@@ -58,22 +60,25 @@ StatusReport make_brief_report(const NodeParts& parts) {
 
 StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) {
   StatusReport report = make_brief_report(parts);
-  Replica& replica = parts.reconfigurator.replica();
-  report.open = replica.status(Detail::full).open_slot;
+  const Participant& participant = parts.reconfigurator.participant();
+  Replica* const replica = parts.reconfigurator.replica();
+  report.open = participant.status(Detail::full).open_slot;
   if (with_state_digest) {
-    if (!replica.is_repairing()) report.state_digest = replica.state_digest();
+    if (replica != nullptr) report.state_digest = replica->state_digest();
     report.settings.merge(shared_settings(parts.cluster, parts.host.latest()));
   }
   report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
   report.clock_ms = parts.clocks.wall_ms();
-  report.agreed_time_ahead_ms = replica.time_ahead_us() / 1000;
-  report.capacity_used_percent = replica.application().capacity_used_percent();
-  report.call_table_used_percent =
-      static_cast<std::uint64_t>(100 * replica.application().call_table_usage(parts.clocks.wall_time()));
+  if (replica != nullptr) {
+    report.agreed_time_ahead_ms = replica->time_ahead_us() / 1000;
+    report.capacity_used_percent = replica->application().capacity_used_percent();
+    report.call_table_used_percent =
+        static_cast<std::uint64_t>(100 * replica->application().call_table_usage(parts.clocks.wall_time()));
+  }
   report.signatures_made = parts.host.engine().signatures_made();
   report.verifications_done = parts.host.engine().signatures_verified();
   const ReplicaTransport& transport = parts.host.transport();
-  add_counts(report, replica.counters(), transport.counters());
+  add_counts(report, participant.counters(), transport.counters());
   for (const auto& [peer, time] : transport.round_trips()) report.round_trips_us[peer] = time.count();
   report.with_other_settings = parts.host.with_other_settings();
   StoreHealth store = StoreHealth::of(repair_history_of(parts.store), parts.clocks.wall_time());

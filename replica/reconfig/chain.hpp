@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <expected>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -92,5 +93,9 @@ class Chain {
   std::vector<Reconfiguration> reconfigurations_;  // reconfigurations_[i] ends entries_[i]
   FirstState first_state_;
 };
+
+// Checks the certificate of an archived slot. It is empty for a configuration whose slots have none.
+using SlotChecker = std::function<bool(ByteView record)>;
+using SlotCheckerOf = std::function<SlotChecker(const ChainEntry&)>;
 
 }  // namespace breakwater

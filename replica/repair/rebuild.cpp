@@ -1,11 +1,9 @@
 #include "replica/repair/rebuild.hpp"
 
-#include <fmt/format.h>
-
 #include <deque>
 
+#include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "core/text/plural.hpp"
 #include "replica/engine_descriptor.hpp"
 #include "replica/repair/lost_slots.hpp"
 #include "replica/superseded_history.hpp"
@@ -18,77 +16,42 @@ namespace {
 
 bool is_first_state(ByteView meta_key) { return as_text(meta_key).starts_with(kFirstStateKey); }
 
-Record copy_of(Table table, ByteView key, ByteView value) {
-  return {table, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())};
-}
-
-// Writes sealed records with different keys to an empty disk, and then a head for them.
-class FreshStore {
- public:
-  FreshStore(Disk& disk, std::uint64_t transactions) : disk_(disk) { head_.transactions = transactions; }
-
-  void add(Record record) {
-    constexpr std::size_t kBytesPerTransaction = std::size_t{16} << 20;
-    head_.of(record.table).add(*record.value);
-    bytes_ += record.key.size() + record.value->size();
-    waiting_.push_back(std::move(record));
-    if (bytes_ >= kBytesPerTransaction) write();
-  }
-  std::expected<void, StoreError> finish() {
-    waiting_.push_back(sealed({Table::meta, head_key(), encode(head_)}));
-    write();
-    return written_;
-  }
-
- private:
-  void write() {
-    if (written_) written_ = disk_.commit(waiting_);
-    waiting_.clear();
-    bytes_ = 0;
-  }
-
-  Disk& disk_;
-  StoreHead head_;
-  std::vector<Record> waiting_;
-  std::size_t bytes_ = 0;
-  std::expected<void, StoreError> written_;
-};
-
 class Rebuilder {
  public:
-  explicit Rebuilder(const Remains& remains) : remains_(remains) {}
+  Rebuilder(const Remains& remains, const RecordSink& keep) : remains_(remains), keep_(keep) {}
 
-  std::expected<void, StoreError> check_promises() {
-    if (!read_meta()) return std::unexpected(StoreError{"its table meta is not whole"});
-    if (!complete_journal() && !mutant(Mutant::lost_vote_repaired))
-      return std::unexpected(StoreError{"its journal is not whole"});
-    if (!journals_keep_slots() && lost_slots().may_lack_more)
-      return std::unexpected(StoreError{"it is not known which slot was its last"});
-    return {};
-  }
+  Verdict run(AgreedTime now) {
+    if (!read_meta()) return Refused::damaged_meta;
+    if (!complete_journal() && !mutant(Mutant::lost_vote_repaired)) return Refused::damaged_journal;
+    const LostSlots lost = lost_slots();
+    if (!journals_keep_slots() && lost.may_lack_more) return Refused::unknown_last_slot;
 
-  std::expected<std::string, StoreError> write(Disk& disk, AgreedTime now) {
-    FreshStore fresh(disk, head_.transactions + 1);
     const Record history = sealed(one_more_repair(repair_history_of(*meta_), now));
-    copy(Table::meta, fresh, [&](ByteView key) {
+    copy(Table::meta, [&](ByteView key) {
       return !is_head(Table::meta, key) && as_text(key) != Losses::kKey && as_text(key) != as_text(history.key);
     });
-    copy(Table::journal, fresh);
-    for (Record& record : completed_journal_) fresh.add(std::move(record));
-    copy_archive(fresh);
-    copy_state(fresh);
-    std::uint64_t dropped = 0;
-    for (const Table table : {Table::evidence, Table::transcripts}) dropped += missing_in(table, copy(table, fresh));
+    copy(Table::journal);
+    for (const Record& record : completed_journal_) add(record);
+    copy_archive(lost);
+    copy_state();
+    for (const Table table : {Table::evidence, Table::transcripts}) result_.dropped += missing_in(table, copy(table));
+    add(history);
+    if (losses_.any()) add(sealed(losses_record(losses_)));
 
-    fresh.add(history);
-    if (losses_.any()) fresh.add(sealed(losses_record(losses_)));
-    if (auto written = fresh.finish(); !written) return std::unexpected(written.error());
-    dropped += lost_first_state_;
-    return fmt::format("it lacks {}{}", losses_.any() ? losses_.describe() : "nothing that it needs",
-                       dropped == 0 ? "" : ", and has lost " + plural(dropped, "record") + " that only audits read");
+    BW_ASSERT(rebuilt_.of(Table::journal) == head_.of(Table::journal) || mutant(Mutant::lost_vote_repaired));
+    BW_ASSERT(rebuilt_.of(Table::leaves) == head_.of(Table::leaves) || losses_.lacks_leaves);
+    rebuilt_.transactions = head_.transactions + 1;
+    if (keep_) keep_(sealed({Table::meta, head_key(), encode(rebuilt_)}));
+    return result_;
   }
 
  private:
+  void add(const Record& record) { add(record.table, record.key, *record.value); }
+  void add(Table table, ByteView key, ByteView sealed) {
+    rebuilt_.of(table).add(sealed);
+    result_.bytes += key.size() + sealed.size();
+    if (keep_) keep_(copy_record(table, key, sealed));
+  }
   RecordSieve sift(Table table, const std::function<void(ByteView key, ByteView sealed, bool is_intact)>& visit) const {
     RecordSieve sieve(table);
     remains_(table, [&](ByteView key, ByteView sealed) {
@@ -97,9 +60,9 @@ class Rebuilder {
     });
     return sieve;
   }
-  RecordSieve copy(Table table, FreshStore& to, const std::function<bool(ByteView key)>& is_kept = {}) const {
+  RecordSieve copy(Table table, const std::function<bool(ByteView key)>& is_kept = {}) {
     return sift(table, [&](ByteView key, ByteView sealed, bool is_intact) {
-      if (is_intact && (!is_kept || is_kept(key))) to.add(copy_of(table, key, sealed));
+      if (is_intact && (!is_kept || is_kept(key))) add(table, key, sealed);
     });
   }
   std::uint64_t missing_in(Table table, const RecordSieve& sieve) const {
@@ -114,7 +77,7 @@ class Rebuilder {
     bool is_promise_damaged = false;
     const RecordSieve sieve = sift(Table::meta, [&](ByteView key, ByteView sealed, bool is_intact) {
       if (is_first_state(key)) return;
-      if (is_intact) records.push_back(copy_of(Table::meta, key, sealed));
+      if (is_intact) records.push_back(copy_record(Table::meta, key, sealed));
       else is_promise_damaged = true;
     });
     if (!meta_disk_.commit(records)) return false;
@@ -126,7 +89,7 @@ class Rebuilder {
     if (!earlier) return false;
     losses_ = *earlier;
     checkpoint_ = checkpoint_of(*meta_).value();
-    lost_first_state_ = missing_in(Table::meta, sieve);
+    result_.dropped = missing_in(Table::meta, sieve);
     return sieve.intact() == head_.of(Table::meta) || (!is_promise_damaged && sieve.shown() == head_.of(Table::meta));
   }
 
@@ -161,36 +124,36 @@ class Rebuilder {
         {known, sieve.holes(), missing_in(Table::archive, sieve), checkpoint_, installed_checkpoints(*meta_).value()});
   }
 
-  void copy_archive(FreshStore& fresh) {
-    const LostSlots lost = lost_slots();
+  void copy_archive(const LostSlots& lost) {
     for (const auto& [first, last] : lost.slots.ranges()) losses_.slots.add(first, last);
     if (lost.first_kept.value > 0) losses_.slots.remove(SequenceNumber(0), SequenceNumber(lost.first_kept.value - 1));
-    copy(Table::archive, fresh, [&](ByteView key) { return sequence_of_key(key) >= lost.first_kept; });
+    copy(Table::archive, [&](ByteView key) { return sequence_of_key(key) >= lost.first_kept; });
   }
 
-  void copy_state(FreshStore& fresh) {
-    const RecordSieve leaves = copy(Table::leaves, fresh);
+  void copy_state() {
+    const RecordSieve leaves = copy(Table::leaves);
     if (leaves.intact() != head_.of(Table::leaves)) {
       losses_.lacks_leaves = true;
       losses_.holes.append_range(leaves.holes());
       if (losses_.holes.size() > 2 * RecordSieve::kMaxHoles) losses_.holes = {Hole{.has_unreadable_part = true}};
     }
-    if (losses_.lacks_leaves) copy(Table::staging, fresh);
+    if (losses_.lacks_leaves) copy(Table::staging);
 
     losses_.lacks_root = checkpoint_.value > 0;
-    copy(Table::roots, fresh, [&](ByteView key) {
+    copy(Table::roots, [&](ByteView key) {
       if (sequence_of_key(key) == checkpoint_) losses_.lacks_root = false;
       return true;
     });
   }
 
   const Remains& remains_;
+  const RecordSink& keep_;
   MemoryDisk meta_disk_;  // the intact records of Table::meta, without the first state
   std::optional<Store> meta_;
-  StoreHead head_;  // of the damaged store
+  StoreHead head_, rebuilt_;  // of the damaged store, and of the result
   SequenceNumber checkpoint_;
-  Losses losses_;
-  std::uint64_t lost_first_state_ = 0;
+  Repairable result_;
+  Losses& losses_ = result_.losses;
   std::deque<Record> completed_journal_;  // the records that were missing
 };
 
@@ -200,10 +163,8 @@ bool journals_keep_slots() {
   return std::ranges::all_of(engines(), [](const auto* engine) { return engine->proofs.copy_in_journal != nullptr; });
 }
 
-std::expected<std::string, StoreError> rebuild_store(const Remains& remains, Disk* fresh, AgreedTime now) {
-  Rebuilder rebuilder(remains);
-  if (auto checked = rebuilder.check_promises(); !checked) return std::unexpected(checked.error());
-  return fresh == nullptr ? std::string() : rebuilder.write(*fresh, now);
+Verdict rebuild_store(const Remains& remains, const RecordSink& keep, AgreedTime now) {
+  return Rebuilder(remains, keep).run(now);
 }
 
 }  // namespace breakwater

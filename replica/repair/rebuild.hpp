@@ -5,7 +5,8 @@
 //
 // - `journal`: promises: votes, the view or term, prepared certificates, Raft's log; the replica refuses, unless it is
 //   a batch that the archive has too.
-// - the write-ahead log, and LMDB's two meta pages: they say which transaction was the last; it refuses.
+// - the write-ahead log, and LMDB's two meta pages: they say which transaction was the last; it refuses, unless a
+//   sector of the log has only one wrong bit.
 // - `meta`: `head`, `identity`, `blank`, `wal`: whose store this is, and what it must hold; it refuses.
 // - `meta`: `seat`, `reconfiguration N`, `checkpoint`: where it may vote, whom it trusts, and which state its leaves
 //   make; it refuses.
@@ -17,14 +18,15 @@
 // - `leaves`: the state at its checkpoint; fetched, and checked against the root.
 // - `roots`: the roots of its checkpoints; the last one is computed again, or taken from its own vote or a weak quorum;
 //   earlier ones are dropped.
-// - `archive`: decided slots; fetched, and checked against their certificates.
+// - `archive`: decided slots; fetched, and checked against their certificates. Those after the checkpoint are decided
+//   again from the journals.
 // - `staging`: an unfinished state transfer; dropped, unless leaves are lacking too: then its intact records count as
 //   an offer.
 // - `evidence`, `transcripts`: proofs of lies; new-views and superseded slots, for audits; dropped, with a warning.
 // - any other page of LMDB: the trees, and the free list; it costs at most the records in that page, or below it.
 #pragma once
 
-#include "store/damage/remains.hpp"
+#include "store/damage/verdict.hpp"
 
 namespace breakwater {
 
@@ -32,9 +34,10 @@ namespace breakwater {
 // may be promises, and a rebuild must know which they were.
 bool journals_keep_slots();
 
-// Fails if a promise may be lost. Otherwise it writes all that verifies to the empty disk `fresh`, with a list of what
-// the replica must still fetch (store/damage/losses.hpp), and says in a few words what the damage has cost. If `fresh`
-// is null, it only checks the promises. `now` is for the history of repairs.
-std::expected<std::string, StoreError> rebuild_store(const Remains& remains, Disk* fresh, AgreedTime now);
+// Judges the remains of a store's last transaction; the result is never Sound. Unless it refuses them, it gives `keep`
+// each record of the rebuilt store, with its checksum: all that verifies, a list of what the replica must still fetch
+// (store/damage/losses.hpp), and at last the head. `now` is for the history of repairs.
+using RecordSink = std::function<void(Record)>;
+Verdict rebuild_store(const Remains& remains, const RecordSink& keep = {}, AgreedTime now = {});
 
 }  // namespace breakwater

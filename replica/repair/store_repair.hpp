@@ -17,10 +17,6 @@
 
 namespace breakwater {
 
-// Checks the certificate of an archived slot. It is empty for a configuration whose slots have none.
-using SlotChecker = std::function<bool(ByteView record)>;
-using SlotCheckerOf = std::function<SlotChecker(const ChainEntry&)>;
-
 // Once is_over(), the replica must start again from its store. One thread.
 class StoreRepair final : public Engine {
  public:

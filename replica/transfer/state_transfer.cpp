@@ -1,6 +1,6 @@
 #include "replica/transfer/state_transfer.hpp"
 
-#include "replica/replica.hpp"
+#include "replica/message_sender.hpp"
 
 namespace breakwater {
 

@@ -54,10 +54,17 @@ std::string Losses::describe() const {
 std::expected<Losses, StoreError> losses_of(const Store& store) {
   const auto value = store.get(Table::meta, as_bytes(Losses::kKey));
   if (!value) return std::unexpected(value.error());
-  Losses losses;
-  if (!*value) return losses;
+  if (auto losses = *value ? decode_losses(**value) : Losses()) return std::move(*losses);
+  return std::unexpected(StoreError{store.where() + ": the list of its losses does not decode"});
+}
 
-  Reader in(**value);
+Record losses_record(const Losses& losses) {
+  return {Table::meta, to_bytes(Losses::kKey), losses.any() ? std::optional(encode(losses)) : std::nullopt};
+}
+
+std::optional<Losses> decode_losses(ByteView bytes) {
+  Losses losses;
+  Reader in(bytes);
   losses.lacks_leaves = in.flag();
   losses.lacks_root = in.flag();
   for (std::uint32_t left = in.count(UINT32_MAX, 2 * sizeof(std::uint64_t)); left > 0; --left) {
@@ -71,12 +78,10 @@ std::expected<Losses, StoreError> losses_of(const Store& store) {
     hole.records = in.u64();
     hole.has_unreadable_part = in.flag();
   }
-  if (in.failed()) return std::unexpected(StoreError{store.where() + ": the list of its losses does not decode"});
-  return losses;
+  return in.failed() ? std::nullopt : std::optional(std::move(losses));
 }
 
-Record losses_record(const Losses& losses) {
-  if (!losses.any()) return {Table::meta, to_bytes(Losses::kKey), std::nullopt};
+Bytes encode(const Losses& losses) {
   Writer out;
   out.u8(losses.lacks_leaves).u8(losses.lacks_root).u32(static_cast<std::uint32_t>(losses.slots.ranges().size()));
   for (const auto& [first, last] : losses.slots.ranges()) out.u64(first.value).u64(last.value);
@@ -84,7 +89,7 @@ Record losses_record(const Losses& losses) {
     out.blob(hole.after).blob(hole.before).blob(hole.key).blob(hole.checksum);
     out.u64(hole.records).u8(hole.has_unreadable_part);
   }
-  return {Table::meta, to_bytes(Losses::kKey), out.take()};
+  return out.take();
 }
 
 RepairHistory repair_history_of(const Store& store) {

@@ -24,7 +24,7 @@ class SlotRanges {
   std::map<SequenceNumber, SequenceNumber> ranges_;
 };
 
-// While a store has this record, its replica only repairs it (replica/repair/store_repair.hpp).
+// While a store has this record, its replica only repairs it (replica/repair/repairer.hpp).
 struct Losses {
   static constexpr std::string_view kKey = "losses";
 
@@ -39,6 +39,8 @@ struct Losses {
 std::expected<Losses, StoreError> losses_of(const Store& store);
 // Returns the record that losses_of() reads, or its erasure if nothing is lost.
 Record losses_record(const Losses& losses);
+Bytes encode(const Losses& losses);
+std::optional<Losses> decode_losses(ByteView bytes);
 
 struct RepairHistory {
   static constexpr std::size_t kTimesKept = 16;

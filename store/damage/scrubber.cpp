@@ -11,7 +11,7 @@
 
 #include "store/files/bad_sectors.hpp"
 #include "store/lmdb/lmdb_check.hpp"
-#include "store/lmdb/table_walk.hpp"
+#include "store/lmdb/tree_walker.hpp"
 #include "store/wal/wal.hpp"
 
 namespace breakwater {
@@ -34,6 +34,7 @@ class UncachedFile {
     alignment_ = std::clamp<std::size_t>(std::bit_floor<std::size_t>(status.st_blksize), 4096, kMetaPagesBytes);
     const ByteView meta_pages = read(0, std::min(size_, kMetaPagesBytes));
     pages = lmdb::PageFile::open(meta_pages, size_, std::bind_front(&UncachedFile::read, this));
+    if (pages && pages->damage()) pages = std::unexpected(*pages->damage());
   }
   UncachedFile(const UncachedFile&) = delete;
 
@@ -64,8 +65,8 @@ class UncachedFile {
 
 class ScrubPass {
  public:
-  ScrubPass(const std::filesystem::path& directory, const ScrubPause& pause)
-      : directory_(directory), pause_(pause), file_(open_past_cache(directory / kDataFile)) {
+  ScrubPass(const std::filesystem::path& directory, const ScrubPause& pause, const Volume& volume)
+      : directory_(directory), pause_(pause), volume_(volume), file_(open_past_cache(directory / kDataFile)) {
     if (!file_.is_open()) error_ = errno;
   }
 
@@ -76,8 +77,9 @@ class ScrubPass {
         if (sightings == kSightingsOfDamage) damage_ = {fmt::format("table {} differs from its head", name_of(table))};
       }
     }
-    for (int sightings = 1; error_ == 0 && !damage_ && !is_log_sound(sightings == kSightingsOfDamage); ++sightings)
-      std::this_thread::sleep_for(kPauseBetweenSightings);
+    for (int sightings = 1; error_ == 0 && !damage_ && !is_log_sound(sightings == kSightingsOfDamage); ++sightings) {
+      if (!pause_(0)) error_ = ECANCELED;
+    }
     if (error_ == 0) return damage_;
     return std::unexpected(StoreError{fmt::format("{}: {}", directory_.string(), std::strerror(error_))});
   }
@@ -100,7 +102,6 @@ class ScrubPass {
         const bool was_overtaken = UncachedFile(file_.get()).transaction() > file.transaction() + 1;
         if (was_overtaken) piece_bytes_ /= 2;
         if (was_overtaken || ++sightings < kSightingsOfDamage) {
-          std::this_thread::sleep_for(kPauseBetweenSightings);
           if (!pause_(0)) error_ = ECANCELED;
           continue;
         }
@@ -136,7 +137,7 @@ class ScrubPass {
     if (!file.pages) return sieve.add({}, {});
     const Bytes resumed_at = sieve.last_key();
     bool is_cut = false;
-    lmdb::walk_table(*file.pages, table, resumed_at, [&](ByteView key, ByteView sealed) {
+    lmdb::walk_table(*file.pages, file.pages->newest(), table, resumed_at, [&](ByteView key, ByteView sealed) {
       if (!key.empty() && sieve.last_key() == resumed_at && std::ranges::equal(key, resumed_at)) return true;
       is_cut = sieve.add(key, sealed) && file.bytes_read >= piece_bytes_;
       return !is_cut;
@@ -155,16 +156,17 @@ class ScrubPass {
     if (!file.pages) return true;  // the next pass looks at the meta pages again
     const auto manifest = manifest_in(file);
     if (!manifest) return true;
-    const auto log = Wal::replay(directory_, *manifest, OpenMode::read_only);
-    if (log || UncachedFile(file_.get()).transaction() != file.transaction())
+    const auto log = Wal::replay(directory_, *manifest, OpenMode::read_only, volume_);
+    if ((log && !log->has_flipped_bit()) || UncachedFile(file_.get()).transaction() != file.transaction())
       return true;  // a flush ends the generation
-    if (log.error().store_is_sound) error_ = EAGAIN;
+    if (!log && log.error().store_is_sound) error_ = EAGAIN;
     else if (is_last_sighting) damage_ = {"its write-ahead log does not verify"};
     return false;
   }
 
   const std::filesystem::path& directory_;
   const ScrubPause& pause_;
+  const Volume& volume_;
   const FileDescriptor file_;
   std::size_t piece_bytes_ = kScrubPieceBytes;
   int error_ = 0;
@@ -174,8 +176,8 @@ class ScrubPass {
 }  // namespace
 
 std::expected<std::optional<StoreDamage>, StoreError> scrub_store(const std::filesystem::path& directory,
-                                                                  const ScrubPause& pause) try {
-  return ScrubPass(directory, pause).run();
+                                                                  const ScrubPause& pause, const Volume& volume) try {
+  return ScrubPass(directory, pause, volume).run();
 } catch (const std::bad_alloc&) {
   return std::unexpected(StoreError::transient("out of memory"));
 }
@@ -203,6 +205,7 @@ void Scrubber::run(const std::stop_token& stop) {
     const Clock::time_point begun = Clock::now();
     Clock::time_point rested_at = begun;
     auto found = scrub_store(directory_, [&](double share) {
+      if (share == 0) return rest(stop, kPauseBetweenSightings);
       const auto longest = std::chrono::duration_cast<Clock::duration>(share * kLongestPass);
       const bool goes_on = rest(stop, std::min(kRestsPerRead * (Clock::now() - rested_at), longest));
       rested_at = Clock::now();

@@ -4,6 +4,8 @@
 // A pass believes only damage that it sees four times, in pages that no write can have reused. An intact record that is
 // missing or outdated, as after a lost write, shows at a start, or in a table that does not change during the pass,
 // unless that is the journal. LMDB's free list is checked only at a start.
+//
+// The scrubber judges nothing. The replica ends its run, and takes the damage to inspect_store() with its memory.
 #pragma once
 
 #include <chrono>
@@ -13,6 +15,7 @@
 #include <thread>
 
 #include "store/damage/remains.hpp"
+#include "store/volume.hpp"
 
 namespace breakwater {
 
@@ -21,13 +24,14 @@ struct StoreDamage {
   std::vector<Hole> leaf_holes = {};  // in Table::leaves
 };
 
-// Called after each piece with the share of the store that the piece was, until damage is found. False ends the pass.
+// Called after each piece with the share of the store that the piece was, until damage is found. The share is 0 before
+// another look at what may be a write under way. False ends the pass.
 using ScrubPause = std::function<bool(double share)>;
 
 // Makes one pass over all records and the write-ahead log. The replica may write meanwhile: the pass holds no snapshot,
 // and believes only damage that no write can explain. An error means that the pass is incomplete.
 std::expected<std::optional<StoreDamage>, StoreError> scrub_store(const std::filesystem::path& directory,
-                                                                  const ScrubPause& pause);
+                                                                  const ScrubPause& pause, const Volume& volume = {});
 
 // Scrubs a store again and again on a thread of its own, until it finds damage. Any thread may call the methods.
 class Scrubber {

@@ -10,6 +10,7 @@ namespace breakwater {
 struct FileCheck {
   std::uint64_t pages = 0, free_pages = 0;  // up to LMDB's last page
   std::uint64_t transaction = 0;            // LMDB's transaction number
+  bool is_end_known = false;                // the newest meta page leads to LMDB's last transaction
   std::optional<std::string> fault;         // damage in the pages or the write-ahead log; content is then partial
   ContentCheck content;
 
@@ -31,17 +32,9 @@ struct FileCheck {
 // write of a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the
 // newest transaction is `last_good`, only the number of the other meta page is checked.
 //
-// If the file has a manifest (the record that names its write-ahead log), `replay` returns that log's records, or says
-// how the log is damaged. The content check then covers the file and the log together.
-using LogReplay = std::function<std::expected<Memtable, std::string>(ByteView manifest)>;
-FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt,
-                     const LogReplay& replay = {});
+// `log` has the records of the write-ahead log. The check of the content covers the file and those together.
+FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt, const Memtable& log = {});
 
-// The last of those checks. If it passes, the newest meta page is that of the store's last transaction.
-std::optional<lmdb::Damage> check_meta_pages(const lmdb::PageFile& file, std::optional<std::uint64_t> last_good);
-// Returns the value of `key` in Table::meta, with its checksum, as of this meta page; nothing if there is no such key.
-std::expected<std::optional<ByteView>, lmdb::Damage> meta_value(const lmdb::PageFile& file, const lmdb::Meta& meta,
-                                                                ByteView key);
 std::expected<std::optional<StoreHead>, lmdb::Damage> head_of(const lmdb::PageFile& file, const lmdb::Meta& meta);
 
 void encode(Writer& out, const FileCheck& check);

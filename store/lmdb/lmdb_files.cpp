@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <cstring>
 
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/system_errors.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 
 namespace breakwater {
@@ -22,6 +24,15 @@ std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& pat
 
 StoreError store_in_use(const std::filesystem::path& directory) {
   return StoreError::transient(fmt::format("{} is in use by another process", directory.string()));
+}
+
+StoreError failed_call(const std::filesystem::path& path, std::string_view action) {
+  const int error = errno;
+  return {.message =
+              fmt::format("{}: cannot {}: {}; {}", path.string(), action, std::strerror(error), fix_for_errno(error)),
+          .no_space = is_no_space_errno(error),
+          .store_is_sound = error != EIO,
+          .is_transient = is_transient_errno(error)};
 }
 
 // LMDB wants its data file and its lock file in one directory. So we give it a temporary directory with a link to each.

@@ -19,6 +19,8 @@ struct FileIdentity {
 std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& path);
 
 StoreError store_in_use(const std::filesystem::path& directory);
+// The error of a system call that has just set errno.
+StoreError failed_call(const std::filesystem::path& path, std::string_view action);
 
 // Opens the store in `directory` for writing. LMDB's lock file is in this process's memory, because a write to a mapped
 // file can need disk space. So the caller must keep other writers out. Returns an LMDB or system error code.

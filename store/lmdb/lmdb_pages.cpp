@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <bit>
 
 namespace breakwater::lmdb {
 
 namespace {
 
-constexpr std::size_t kHeaderBytes = 16;
-constexpr std::size_t kNodeHeaderBytes = 8;
-constexpr std::size_t kMaxKeyBytes = 511;
+constexpr std::size_t kMaxKeyBytes = 511, kMinPageBytes = 512, kMaxPageBytes = 32768;
 constexpr std::uint32_t kMagic = 0xBEEFC0DE;
 constexpr std::uint32_t kVersion = 1;
 enum PageFlag : std::uint16_t { kBranch = 1, kLeaf = 2, kOverflow = 4, kMeta = 8 };
@@ -33,9 +32,11 @@ Header read_header(ByteView page) {
   return header;
 }
 
-std::expected<Meta, Damage> read_meta(ByteView file, std::uint64_t number, std::size_t page_bytes) {
-  if (file.size() < (number + 1) * page_bytes) return std::unexpected(fault_at(number, "the file ends before it"));
-  const ByteView page = file.subspan(number * page_bytes, page_bytes);
+// Page 1 begins at `offset`, which is the page size.
+std::expected<Meta, Damage> read_meta(ByteView file, std::size_t offset, std::size_t file_bytes) {
+  const std::uint64_t number = offset == 0 ? 0 : 1;
+  if (file.size() < offset + kMinPageBytes) return std::unexpected(fault_at(number, "the file ends before it"));
+  const ByteView page = file.subspan(offset);
   const Header header = read_header(page);
   if (header.flags != kMeta || header.number != number)
     return std::unexpected(fault_at(number, "it is not a meta page"));
@@ -51,13 +52,17 @@ std::expected<Meta, Damage> read_meta(ByteView file, std::uint64_t number, std::
   meta.last_page = in.u64();
   meta.transaction = in.u64();
   meta.page_bytes = meta.free.pad;
-  if (meta.page_bytes < 512 || meta.page_bytes > 32768 || (meta.page_bytes & (meta.page_bytes - 1)) != 0) {
+  if (meta.page_bytes < kMinPageBytes || meta.page_bytes > kMaxPageBytes || !std::has_single_bit(meta.page_bytes) ||
+      (number == 1 && meta.page_bytes != offset)) {
     return std::unexpected(fault_at(number, "its page size is invalid"));
   }
   if (meta.last_page < 1 || meta.last_page >= kNoPage / meta.page_bytes - 1 ||
       map_bytes / meta.page_bytes < meta.last_page + 1) {
     return std::unexpected(fault_at(number, "its map is smaller than its pages"));
   }
+  // LMDB need not write free pages at the end. The free list names each of them in 8 bytes.
+  if (meta.last_page >= file_bytes / meta.page_bytes + file_bytes / sizeof(std::uint64_t))
+    return std::unexpected("the file ends before its last page");
   return meta;
 }
 
@@ -96,24 +101,18 @@ std::expected<PageFile, Damage> PageFile::open(ByteView file) {
 
 std::expected<PageFile, Damage> PageFile::open(ByteView meta_pages, std::size_t file_bytes, Read read) {
   PageFile pages(file_bytes, std::move(read));
-  // The page size in the first meta page gives the offset of the second.
-  Reader in(meta_pages);
-  in.raw(kHeaderBytes + 24);
-  const std::uint32_t page_bytes = in.u32();
-  if (in.failed() || page_bytes < 512 || page_bytes > 32768) {
-    return std::unexpected(fault_at(0, "it is not an LMDB meta page"));
-  }
-  for (std::uint64_t number : {0, 1}) {
-    const auto meta = read_meta(meta_pages, number, page_bytes);
-    if (!meta) return std::unexpected(meta.error());
-    if (meta->page_bytes != page_bytes) return std::unexpected(fault_at(number, "the meta pages differ in page size"));
-    pages.metas_[number] = *meta;
-  }
+  // The page size in the first meta page gives the offset of the second. If that page is damaged, try each size.
+  const auto first = read_meta(meta_pages, 0, file_bytes);
+  auto second = read_meta(meta_pages, first ? first->page_bytes : kMinPageBytes, file_bytes);
+  for (std::size_t size = kMinPageBytes; !first && !second && size <= kMaxPageBytes; size *= 2)
+    second = read_meta(meta_pages, size, file_bytes);
+  if (!first && !second) return std::unexpected(first.error());
+  pages.metas_[0] = first ? *first : *second;
+  pages.metas_[1] = second ? *second : *first;
   pages.newest_ = pages.metas_[1].transaction > pages.metas_[0].transaction ? 1 : 0;
-  // Transaction n must be in meta page n modulo 2.
-  if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_) {
-    return std::unexpected("the meta pages are in the wrong order: the newest transaction belongs on the other one");
-  }
+  if (!first || !second) pages.damage_ = first ? second.error() : first.error();
+  else if (static_cast<int>(pages.newest().transaction % 2) != pages.newest_)
+    pages.damage_ = "the meta pages are in the wrong order: the newest transaction belongs on the other one";
   return pages;
 }
 
@@ -187,25 +186,48 @@ std::expected<ByteView, Damage> PageFile::value(const Meta& meta, const PageNode
   return all->subspan(kHeaderBytes, node.data_bytes);
 }
 
-std::expected<std::optional<PageNode>, Damage> PageFile::find(const Meta& meta, const Tree& tree, ByteView key) const {
-  std::uint64_t number = tree.root;
-  if (number == kNoPage) return std::optional<PageNode>{};
-  for (std::size_t depth = 0; depth < kMaxDepth; ++depth) {
-    const auto at = page(meta, number);
-    if (!at) return std::unexpected(at.error());
-    if (at->nodes.empty()) return std::unexpected(fault_at(number, "it is empty"));
-    const auto first = at->is_leaf ? at->nodes.begin() : std::next(at->nodes.begin());
-    const auto after = std::partition_point(first, at->nodes.end(), [&](const PageNode& node) {
-      return !std::ranges::lexicographical_compare(key, node.key);
-    });
-    if (!at->is_leaf) {
-      number = std::prev(after)->child;
-      continue;
-    }
-    if (after == at->nodes.begin() || !std::ranges::equal(std::prev(after)->key, key)) return std::optional<PageNode>{};
-    return std::optional<PageNode>(*std::prev(after));
+std::uint64_t overflow_pages(std::size_t value_bytes, std::size_t page_bytes) {
+  return (kHeaderBytes + value_bytes + page_bytes - 1) / page_bytes;
+}
+
+Bytes encode(const Tree& tree) {
+  Writer out;
+  out.u32(tree.pad).u16(tree.flags).u16(tree.depth).u64(tree.branch_pages).u64(tree.leaf_pages);
+  return out.u64(tree.overflow_pages).u64(tree.entries).u64(tree.root).take();
+}
+
+Bytes encode(const Meta& meta) {
+  Writer out;
+  out.u64(meta.transaction % 2).u16(0).u16(kMeta).u32(0).u32(kMagic).u32(kVersion);
+  out.u64(0).u64((meta.last_page + 1) * meta.page_bytes).raw(encode(meta.free)).raw(encode(meta.main));
+  return out.u64(meta.last_page).u64(meta.transaction).take();
+}
+
+Bytes encode(const Page& page, std::size_t page_bytes) {
+  Bytes bytes(page_bytes);
+  Writer offsets;
+  std::size_t upper = page_bytes;
+  for (const PageNode& node : page.nodes) {
+    Writer out;
+    if (page.is_leaf) out.u32(node.data_bytes).u16(node.flags);
+    else out.u32(static_cast<std::uint32_t>(node.child)).u16(static_cast<std::uint16_t>(node.child >> 32));
+    out.u16(static_cast<std::uint16_t>(node.key.size())).raw(node.key).raw(node.data);
+    upper -= even(out.bytes().size());
+    std::ranges::copy(out.bytes(), &bytes.at(upper));
+    offsets.u16(static_cast<std::uint16_t>(upper));
   }
-  return std::unexpected(fault_at(number, "its tree is too deep"));
+  Writer header;
+  header.u64(page.number).u16(0).u16(page.is_leaf ? kLeaf : kBranch);
+  header.u16(static_cast<std::uint16_t>(kHeaderBytes + offsets.bytes().size())).u16(static_cast<std::uint16_t>(upper));
+  std::ranges::copy(header.raw(offsets.bytes()).bytes(), bytes.begin());
+  return bytes;
+}
+
+Bytes encode_overflow(std::uint64_t number, ByteView value, std::size_t page_bytes) {
+  const std::uint64_t pages = overflow_pages(value.size(), page_bytes);
+  Bytes bytes = Writer().u64(number).u16(0).u16(kOverflow).u32(static_cast<std::uint32_t>(pages)).raw(value).take();
+  bytes.resize(pages * page_bytes);
+  return bytes;
 }
 
 }  // namespace breakwater::lmdb

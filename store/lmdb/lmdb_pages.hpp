@@ -22,7 +22,7 @@
 namespace breakwater::lmdb {
 
 inline constexpr std::uint64_t kNoPage = ~std::uint64_t{0};
-inline constexpr std::size_t kMaxDepth = 32;
+inline constexpr std::size_t kMaxDepth = 32, kHeaderBytes = 16, kNodeHeaderBytes = 8;
 
 // A B-tree, as a meta page or a leaf of the main tree describes it.
 struct Tree {
@@ -30,7 +30,8 @@ struct Tree {
   std::uint16_t flags = 0, depth = 0;
   std::uint64_t branch_pages = 0, leaf_pages = 0, overflow_pages = 0, entries = 0;
   std::uint64_t root = kNoPage;
-  static constexpr std::size_t kSize = 48;
+  static constexpr std::uint32_t kSize = 48;
+  static constexpr std::uint16_t kIntegerKeys = 0x08;
 };
 
 struct Meta {
@@ -63,7 +64,7 @@ using Damage = std::string;
 // The bytes must outlive this object and everything that it returns.
 class PageFile {
  public:
-  // Reads both meta pages. Fails if either is damaged.
+  // Reads both meta pages. Fails if neither can be read. If only one can, it stands for both, and damage() says so.
   static std::expected<PageFile, Damage> open(ByteView file);
   // The same for a file that is not in memory. `read` returns a range of it, or nothing.
   using Read = std::function<ByteView(std::size_t offset, std::size_t bytes)>;
@@ -72,12 +73,11 @@ class PageFile {
   // The meta page with the higher transaction number, as LMDB chooses it.
   const Meta& newest() const { return metas_[newest_]; }
   const Meta& older() const { return metas_[1 - newest_]; }
+  const std::optional<Damage>& damage() const { return damage_; }  // of the meta pages
 
   std::expected<Page, Damage> page(const Meta& meta, std::uint64_t number) const;
   // Returns the value of a leaf node. `pages` receives the number of its overflow pages, which may be 0.
   std::expected<ByteView, Damage> value(const Meta& meta, const PageNode& node, std::uint64_t* pages = nullptr) const;
-  // Looks up a key in a tree that is ordered by bytes. Returns nothing if it is absent. Other keys are not checked.
-  std::expected<std::optional<PageNode>, Damage> find(const Meta& meta, const Tree& tree, ByteView key) const;
 
  private:
   PageFile(std::size_t file_bytes, Read read) : file_bytes_(file_bytes), read_(std::move(read)) {}
@@ -87,9 +87,17 @@ class PageFile {
   Read read_;
   Meta metas_[2];
   int newest_ = 0;
+  std::optional<Damage> damage_;
 };
 
 Tree read_tree(Reader& in);
 Damage fault_at(std::uint64_t page, const std::string& what);
+std::uint64_t overflow_pages(std::size_t value_bytes, std::size_t page_bytes);
+
+// The same layouts, for store/lmdb/relink.hpp. The nodes must fit into their page.
+Bytes encode(const Tree& tree);
+Bytes encode(const Meta& meta);
+Bytes encode(const Page& page, std::size_t page_bytes);
+Bytes encode_overflow(std::uint64_t number, ByteView value, std::size_t page_bytes);
 
 }  // namespace breakwater::lmdb

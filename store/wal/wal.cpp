@@ -23,22 +23,24 @@ std::string_view tail_of(const Bytes& value) {
 
 }  // namespace
 
-std::expected<Wal, StoreError> Wal::create(const std::filesystem::path& directory, std::uint64_t generation) {
-  const ShortHashKey key = random_short_hash_key();
-  auto file = WalFile::create(directory, key);
+std::expected<Wal, StoreError> Wal::create(const std::filesystem::path& directory, std::uint64_t generation,
+                                           const Volume& volume) {
+  const ShortHashKey key = volume.new_log_key();
+  auto file = WalFile::create(directory, key, volume);
   if (!file) return std::unexpected(file.error());
   Wal log(std::move(*file), key);
   log.end_.generation = generation;
   return log;
 }
 
-std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& directory, ByteView manifest, OpenMode mode) {
+std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& directory, ByteView manifest, OpenMode mode,
+                                           const Volume& volume) {
   Reader in(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value_or(ByteView()));
   const auto key = in.fixed<ShortHashKey>();
   const WalPosition flushed{in.u64(), in.u32()};
   if (in.failed())
     return std::unexpected(StoreError{"the manifest of the write-ahead log in " + directory.string() + " is damaged"});
-  auto file = WalFile::open(directory, key, mode);
+  auto file = WalFile::open(directory, key, mode, volume);
   if (!file) return std::unexpected(file.error());
   Wal log(std::move(*file), key);
   log.end_ = {flushed.generation, 0};
@@ -104,7 +106,7 @@ Wal::Remains Wal::read_remains(const std::filesystem::path& directory, ByteView 
 Wal::Remains Wal::remains_of_generation() {
   static_cast<void>(catch_up());
   Memtable prefix = memtable_;
-  while (end_.block < WalFile::kBlocksPerHalf) {
+  while (end_.block < Volume::kLogBlocks) {
     const std::optional<Bytes> transaction = file_.read(end_).value_or(std::nullopt);
     if (!transaction || !apply(*transaction, LostBatch::skip_record)) ++end_.block;
   }
@@ -114,7 +116,7 @@ Wal::Remains Wal::remains_of_generation() {
 bool Wal::has_room_for(std::span<const Record> records) const {
   std::size_t bytes = 0;
   for (const Record& r : records) bytes += kRecordOverheadBytes + r.key.size() + (r.value ? r.value->size() : 0);
-  return may_append_ && WalFile::after(end_, bytes);
+  return may_append_ && file_.after(end_, bytes);
 }
 
 // The memtable gets the records by decoding what was written, so that it is the same as after a replay.
@@ -167,7 +169,7 @@ bool Wal::apply(ByteView transaction, LostBatch lost_batch) {
     memtable_.erase(record);
     memtable_.insert(std::move(record));
   }
-  last_ = std::exchange(end_, WalFile::after(end_, transaction.size()).value());
+  last_ = std::exchange(end_, file_.after(end_, transaction.size()).value());
   return true;
 }
 

@@ -14,11 +14,12 @@ namespace breakwater {
 class Wal {
  public:
   // Makes an empty log with a new checksum key. It takes no transaction until a flush ends `generation`.
-  static std::expected<Wal, StoreError> create(const std::filesystem::path& directory, std::uint64_t generation);
+  static std::expected<Wal, StoreError> create(const std::filesystem::path& directory, std::uint64_t generation,
+                                               const Volume& volume = {});
   // Replays the log that `manifest` (with its checksum) names. The result accepts no appends, because it may end in a
   // torn record. For a writer, it also runs check_end(), and makes sure that the last record is durable.
-  static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
-                                               OpenMode mode);
+  static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest, OpenMode mode,
+                                               const Volume& volume = {});
   // What a damaged log still holds. No replica may start from it. A lost vote (a journal record) appears as erased.
   struct Remains {
     Memtable prefix;  // the records of the transactions before the first damaged one
@@ -29,6 +30,7 @@ class Wal {
   std::expected<void, StoreError> catch_up();
   // Fails if the file shows that a synced write was lost. Nobody may write meanwhile.
   std::expected<void, StoreError> check_end() const { return file_.check_nothing_follows(end_); }
+  bool has_flipped_bit() const { return file_.has_flipped_bit(); }  // the replay has corrected it
 
   bool has_room_for(std::span<const Record> records) const;
   // Writes and syncs a transaction, which must not be empty and must pass has_room_for(). After an error, the memtable

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "core/assert.hpp"
-#include "store/files/durable_file.hpp"
+#include "core/mutant.hpp"
 #include "store/head.hpp"
 #include "store/layout.hpp"
 
@@ -25,6 +25,8 @@ constexpr std::chrono::milliseconds kReplayPause(5);
 // Larger records are mostly batches, which a repair finds in the archive.
 constexpr std::size_t kMaxRememberedBytes = std::size_t{16} << 10;
 
+bool holds_promises(Table table) { return table == Table::meta || table == Table::journal; }
+
 bool is_checkpoint_table(Table table) {
   return table == Table::leaves || table == Table::roots || table == Table::staging;
 }
@@ -35,30 +37,19 @@ bool is_checkpoint(std::span<const Record> records) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::filesystem::path& directory, OpenMode mode,
-                                                                  const LmdbDisk::FileVerifier& verify) {
-  auto lmdb = LmdbDisk::open(directory, mode, {}, verify);
+std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::filesystem::path& directory,
+                                                                  OpenMode mode) {
+  auto lmdb = LmdbDisk::open(directory, mode);
   if (!lmdb) return std::unexpected(lmdb.error());
-  std::unique_ptr<WalDisk> disk(new WalDisk(std::move(*lmdb), mode));
-  if (mode == OpenMode::read_only) return disk;
-  auto done = disk->replay_log();
-  if (done && !disk->log_) done = disk->delete_unnamed_log();
-  if (!done) return std::unexpected(done.error());
-  return disk;
+  return open(std::move(*lmdb), mode, {});
 }
 
-// Deletes a log that LMDB does not name, as a crash may leave. Each flush adds a transaction to LMDB, so the log's
-// generation (its count of flushes) never exceeds LMDB's count. If it does, data.mdb is an old copy, and the log stays.
-std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
-  const std::uint64_t flushed = flushed_transactions();
-  if (flushed > 0 && WalFile::newest_generation(lmdb_->path()) > flushed) {
-    return std::unexpected(StoreError{fmt::format(
-        "{}/data.mdb is an old copy: its write-ahead log has later votes. Put the newest file back, or bring this "
-        "replica back with 'breakwater group change --replace ID'",
-        where())});
-  }
-  if (::unlink((lmdb_->path() / kWalFile).c_str()) == 0) static_cast<void>(sync_directory(lmdb_->path()));
-  return {};
+std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode,
+                                                                  const Volume& volume) {
+  std::unique_ptr<WalDisk> disk(new WalDisk(std::move(lmdb), mode, volume));
+  if (mode == OpenMode::read_only) return disk;
+  if (const auto done = disk->replay_log(); !done) return std::unexpected(done.error());
+  return disk;
 }
 
 // Returns the number of transactions that the store's head in LMDB counts, or 0 if that head is missing or damaged.
@@ -82,12 +73,12 @@ std::expected<void, StoreError> WalDisk::start_log() {
     if (auto flushed = flush({}); !flushed && !flushed.error().no_space) return flushed;
     if (log_) return {};
   }
-  std::error_code is_unknown;
-  if (std::filesystem::space(lmdb_->path(), is_unknown).available < kMinFreeBytes) return {};
-  auto log = Wal::create(lmdb_->path(), flushed_transactions());
+  if (volume_.free_bytes(lmdb_->path()) < kMinFreeBytes) return {};
+  auto log = Wal::create(lmdb_->path(), flushed_transactions(), volume_);
   if (!log && log.error().no_space) return {};
   if (!log) return std::unexpected(log.error());
   own_log_ = identity_of(log_.emplace(std::move(*log)).descriptor(), "");
+  volume_.on_sync();
   return {};
 }
 
@@ -98,7 +89,8 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
   auto done = write(records);
   if (done) done = check_in_place();  // after the sync, to cover the whole commit
   has_failed_ = !done && !done.error().no_space;
-  if (done && promises_) std::ranges::for_each(records, std::bind_front(&WalDisk::remember, this));
+  for (const Record& record : done&& promises_ ? records : std::span<const Record>())
+    remember(record.table, record.key, record.value);
   if (done && on_commit) on_commit(std::chrono::steady_clock::now() - begun);
   return done;
 }
@@ -109,6 +101,7 @@ std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) 
   if (own_log_ && !is_checkpoint(records) && log_->has_room_for(records)) {
     auto appended = log_->append(records);
     note_log_modified();
+    if (appended) volume_.on_sync();
     if (appended || !appended.error().no_space) return appended;
     own_log_.reset();  // reserved space can still run out, with copy-on-write or a lowered limit
   }
@@ -119,7 +112,7 @@ std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) 
 
 // Commits the log's records and `records` to LMDB. A log that we created starts afresh; a replayed one is deleted.
 std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
-  if (!log_) return lmdb_->commit(records);
+  if (!log_) return lmdb_->commit(records).transform(volume_.on_sync);
   // Votes stay in the log only at a checkpoint, because they are erased soon after one, and then need not reach LMDB.
   Memtable retained = own_log_ && is_checkpoint(records) ? log_->votes_to_retain(records) : Memtable();
   const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
@@ -132,11 +125,13 @@ std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) 
     if (!done.error().no_space) own_log_.reset();  // LMDB may be ahead of the memtable now, so never flush again
     return done;
   }
+  volume_.on_sync();
   if (own_log_) {
     log_->begin_generation(std::move(retained));
   } else {
     log_.reset();
     ::unlink((lmdb_->path() / kWalFile).c_str());
+    volume_.on_sync();
   }
   return {};
 }
@@ -145,8 +140,7 @@ std::expected<void, StoreError> WalDisk::remember_promises() {
   promises_.emplace();
   for (const Table table : {Table::meta, Table::journal}) {
     const auto read = scan(table, {}, [&](ByteView key, ByteView value) {
-      if (value.size() <= kMaxRememberedBytes)
-        remember({table, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+      remember(table, key, value);
       return true;
     });
     if (!read) return read;
@@ -154,17 +148,22 @@ std::expected<void, StoreError> WalDisk::remember_promises() {
   return {};
 }
 
-void WalDisk::remember(const Record& record) {
-  if (record.table != Table::meta && record.table != Table::journal) return;
-  if (const auto before = promises_->find(record); before != promises_->end()) promises_->erase(before);
-  if (record.value && record.value->size() <= kMaxRememberedBytes) promises_->insert(std::make_shared<Record>(record));
+void WalDisk::remember(Table table, ByteView key, std::optional<ByteView> value) {
+  if (!holds_promises(table)) return;
+  const auto before = promises_->find(ByTableAndKey::Key(table, as_text(key)));
+  if (before != promises_->end()) promises_->erase(before);
+  if (!value) return;
+  const ByteView kept = value->size() <= kMaxRememberedBytes ? *value : value->first(kChecksumBytes);
+  promises_->insert(std::make_shared<Record>(copy_record(table, key, kept)));
 }
 
 Memtable WalDisk::abandon() {
   has_failed_ = true;
   own_log_.reset();
   Memtable records = log_ ? log_->memtable() : Memtable();
-  if (promises_) records.merge(*promises_);
+  for (const RecordPtr& record : promises_.value_or(Memtable())) {
+    if (unseal_value(record->table, record->key, *record->value)) records.insert(record);
+  }
   return records;
 }
 
@@ -197,7 +196,7 @@ std::expected<void, StoreError> WalDisk::replay_log() const {
   log_.reset();
   manifest_ = std::move(*manifest);
   if (!manifest_) return {};
-  auto log = Wal::replay(lmdb_->path(), *manifest_, mode_);
+  auto log = Wal::replay(lmdb_->path(), *manifest_, mode_, volume_);
   if (!log) return std::unexpected(log.error());
   log_.emplace(std::move(*log));
   return {};
@@ -277,6 +276,11 @@ std::expected<void, StoreError> WalDisk::scan(Table table, ByteView from, const 
 
 std::expected<void, StoreError> WalDisk::find_replaced(
     std::span<const Record> records, const std::function<void(const Record& record, ByteView before)>& visit) const {
+  for (; promises_ && !mutant(Mutant::damaged_sum_subtracted) && !records.empty() && holds_promises(records[0].table);
+       records = records.subspan(1)) {
+    if (const auto before = promises_->find(records[0]); before != promises_->end())
+      visit(records[0], *(*before)->value);
+  }
   for (const Record& record : records) {
     if (const Record* const before = logged(record.table, record.key); before != nullptr && before->value)
       visit(record, *before->value);

@@ -14,8 +14,10 @@ namespace breakwater {
 class WalDisk final : public Disk {
  public:
   // Opens LMDB, and replays the write-ahead log that LMDB names, if any. Until start_log(), every commit goes to LMDB.
-  static std::expected<std::unique_ptr<WalDisk>, StoreError> open(const std::filesystem::path& directory, OpenMode mode,
-                                                                  const LmdbDisk::FileVerifier& verify = {});
+  static std::expected<std::unique_ptr<WalDisk>, StoreError> open(const std::filesystem::path& directory,
+                                                                  OpenMode mode);
+  static std::expected<std::unique_ptr<WalDisk>, StoreError> open(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode,
+                                                                  const Volume& volume);
   // Flushes the log to LMDB and deletes it, if this object started it. If that fails, the next open() replays the log.
   ~WalDisk() override;
   // Flushes any replayed log to LMDB, and creates a new one. On a nearly full disk, it retries at each checkpoint.
@@ -37,9 +39,10 @@ class WalDisk final : public Disk {
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override { return lmdb_->where(); }
 
-  // From now on, it also keeps the small records of the tables `meta` and `journal` in memory.
+  // From now on, it also keeps the tables `meta` and `journal` in memory; of a large record, only the checksum. So
+  // find_replaced() shows what was written there, even if the file is damaged meanwhile.
   std::expected<void, StoreError> remember_promises();
-  // Returns those records, and the log's, for a repair. It then writes nothing more, because LMDB could spread damage.
+  // Returns the small ones, and the log's, for a repair. It then writes nothing more, because LMDB could spread damage.
   Memtable abandon();
 
   LmdbDisk& lmdb() { return *lmdb_; }
@@ -47,12 +50,12 @@ class WalDisk final : public Disk {
   std::function<void(std::chrono::nanoseconds)> on_commit;
 
  private:
-  WalDisk(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode) : lmdb_(std::move(lmdb)), mode_(mode) {}
+  WalDisk(std::unique_ptr<LmdbDisk> lmdb, OpenMode mode, Volume volume)
+      : lmdb_(std::move(lmdb)), mode_(mode), volume_(std::move(volume)) {}
   std::expected<void, StoreError> write(std::span<const Record> records);
   std::expected<void, StoreError> flush(std::span<const Record> records);
-  std::expected<void, StoreError> delete_unnamed_log();
   std::uint64_t flushed_transactions() const;
-  void remember(const Record& record);
+  void remember(Table table, ByteView key, std::optional<ByteView> value);
   bool note_log_modified() const;
   bool is_log_overwritten() const;
   std::expected<void, StoreError> replay_log() const;
@@ -63,6 +66,7 @@ class WalDisk final : public Disk {
 
   std::unique_ptr<LmdbDisk> lmdb_;
   OpenMode mode_;
+  const Volume volume_;
   mutable std::optional<Wal> log_;
   mutable std::optional<Bytes> manifest_;  // LMDB's record that names the log, as of the replay of `log_`
   bool wants_log_ = false;

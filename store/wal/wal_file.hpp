@@ -19,14 +19,16 @@
 // 6. A record is written only after the one before it is synced. So a later record after the end, or a later generation
 //    anywhere, shows that the disk has lost a synced write. The replica refuses to start then, too. A log's generations
 //    count on from the store's transactions, so this also holds if LMDB has lost the manifest.
+// 7. If a record lacks a sector that has only one wrong bit, its checksum tells which. That takes 4,096 guesses, so
+//    other damage passes with a chance of 2^-52.
 #pragma once
 
 #include <filesystem>
 
-#include "crypto/hash/keyed_hash.hpp"
 #include "store/disk.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/layout.hpp"
+#include "store/volume.hpp"
 
 namespace breakwater {
 
@@ -43,22 +45,25 @@ struct WalPosition {
 // A sector: checksum u64 | its record's generation u64, first block u32 and length in bytes u32 | a part of the record.
 class WalFile {
  public:
-  static constexpr std::size_t kSectorBytes = 512, kBlockBytes = 4096, kBlocksPerHalf = 1024;
-  static constexpr std::size_t kFileBytes = 2 * kBlocksPerHalf * kBlockBytes;
+  static constexpr std::size_t kSectorBytes = 512, kBlockBytes = 4096;
+  static constexpr std::size_t kFileBytes = 2 * Volume::kLogBlocks * kBlockBytes;
 
   // Replaces the directory's log by an empty one, and syncs both. After an error, no log is left.
-  static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key);
+  static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key,
+                                                   const Volume& volume);
   static std::expected<WalFile, StoreError> open(const std::filesystem::path& directory, const ShortHashKey& key,
-                                                 OpenMode mode);
-  // Returns the last generation that has a record, or 0. It checks no checksum, so it needs no key.
-  static std::uint64_t newest_generation(const std::filesystem::path& directory);
+                                                 OpenMode mode, const Volume& volume = {});
+  // Returns the last generation that has a record, or 0. It needs no key, so it reads a log that nothing names.
+  static std::expected<std::uint64_t, StoreError> newest_generation(const std::filesystem::path& directory,
+                                                                    const Volume& volume);
   // Returns where the next record begins, after one of `bytes` at `at`; nothing if that one does not fit into its half.
-  static std::optional<WalPosition> after(WalPosition at, std::size_t bytes);
+  std::optional<WalPosition> after(WalPosition at, std::size_t bytes) const;
 
   // Writes a record that fits and is not empty, and syncs it. After an error, any part of it may be written.
   std::expected<void, StoreError> write(WalPosition at, ByteView record);
   // Returns nothing if the file proves that no record was ever synced at this position.
   std::expected<std::optional<Bytes>, StoreError> read(WalPosition at) const;
+  bool has_flipped_bit() const { return corrections_ > 0; }  // read() has tried to correct a sector
   // Reads the whole file, and fails if a record begins after `end`.
   std::expected<void, StoreError> check_nothing_follows(WalPosition end) const;
   StoreError damage(WalPosition at, std::string_view what) const;
@@ -69,16 +74,21 @@ class WalFile {
     std::array<std::uint8_t, kBlockBytes> bytes;
   };
   struct Sector;
-  WalFile(const std::filesystem::path& directory, const ShortHashKey& key, int flags);
+  WalFile(const std::filesystem::path& directory, const ShortHashKey& key, int flags, const Volume& volume);
+  std::size_t file_bytes() const { return 2 * blocks_per_half_ * kBlockBytes; }
+  std::size_t offset_of(WalPosition at) const;
+  bool is_intact(ByteView sector, std::size_t offset) const;
+  bool correct(std::span<std::uint8_t> sector, std::size_t offset) const;
   std::uint64_t checksum_of(ByteView sector, std::size_t offset) const;
   bool write_blocks(std::size_t offset, std::size_t count, WalPosition at, ByteView record);
-  std::expected<void, StoreError> read_blocks(std::size_t offset, std::size_t count,
-                                              const std::function<void(const Sector&)>& visit_intact) const;
-  StoreError failed_call(std::string_view action) const;
+  using SectorVisitor = std::function<void(std::span<std::uint8_t> sector, std::size_t offset)>;
+  std::expected<void, StoreError> read_blocks(std::size_t offset, std::size_t count, const SectorVisitor& visit) const;
 
   std::filesystem::path path_;
   ShortHashKey key_;
   FileDescriptor file_;
+  std::size_t blocks_per_half_;
+  mutable std::size_t corrections_ = 0;
 };
 
 }  // namespace breakwater

@@ -5,7 +5,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "store/wal/store_guard.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 #include "tests/support/scripted_replica.hpp"

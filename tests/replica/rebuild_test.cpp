@@ -54,7 +54,8 @@ struct Damaged {
   }
   bool rebuild() {
     MemoryDisk fresh;
-    if (!rebuild_store(remains_of(disk), &fresh, AgreedTime(7))) return false;
+    const auto keep = [&](const Record& record) { BOOST_REQUIRE(fresh.commit({&record, 1})); };
+    if (std::holds_alternative<Refused>(rebuild_store(remains_of(disk), keep, AgreedTime(7)))) return false;
     disk = fresh;
     BOOST_TEST(check_content(disk).value().is_intact());
     BOOST_TEST(std::is_eq(store().head().of(Table::journal) <=> journal));

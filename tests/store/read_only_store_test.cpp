@@ -4,9 +4,9 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
+#include "replica/repair/store_guard.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/lmdb_files.hpp"
-#include "store/wal/store_guard.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -186,7 +186,7 @@ BOOST_AUTO_TEST_CASE(a_file_of_holes_is_refused) {
   fs::resize_file(file, std::uintmax_t{4} << 30);
   BOOST_TEST(sparse_file_error(file).has_value());
   BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
-  const auto checked = check_in_child(scratch.path());
+  const auto checked = inspect_store(scratch.path());
   BOOST_REQUIRE(checked);
   BOOST_TEST(checked->exists);
   BOOST_TEST(checked->check.fault);

@@ -3,9 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "replica/repair/rebuild.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "store/damage/losses.hpp"
-#include "store/wal/store_guard.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -16,7 +15,6 @@ namespace {
 struct Running {
   Running() {
     BOOST_REQUIRE(open->store.claim().has_value());
-    BOOST_REQUIRE(open->disk->remember_promises().has_value());
     write_leaves('a', {{Table::journal, to_bytes("V"), to_bytes("the flushed vote")}});
     BOOST_REQUIRE(
         open->store.commit(std::vector<Record>{{Table::journal, to_bytes("W"), to_bytes("the logged vote")}}));
@@ -85,17 +83,22 @@ BOOST_AUTO_TEST_CASE(memory_restores_votes_that_the_files_have_lost) {
   spoil(kDataFile, "the flushed vote");
   BOOST_TEST(scrub().value().what.contains("journal"));
 
-  Repair repair{std::bind_back(rebuild_store, AgreedTime(1))};
   const Memtable memory = open->disk->abandon();
   open.reset();
-  BOOST_TEST(!open_trusted(scratch.path(), identity, repair).has_value());
-  repair.damage = "it is damaged";
-  repair.memory = memory;
-  open = open_trusted(scratch.path(), identity, repair).value();
+  BOOST_TEST(!open_trusted(scratch.path(), identity).has_value());
+  open = open_trusted(scratch.path(), identity, {}, FoundDamage{"it is damaged", memory}).value();
   BOOST_TEST(open->store.get(Table::journal, as_bytes("V")).value().value() == to_bytes("the flushed vote"));
   BOOST_TEST(open->store.get(Table::journal, as_bytes("W")).value().value() == to_bytes("the logged vote"));
   BOOST_TEST(!losses_of(open->store).value().any());
   BOOST_TEST(!scrub().has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_promise_that_replaces_a_damaged_one_leaves_a_sound_store) {
+  const Bytes sealed = seal_value(Table::journal, as_bytes("V"), as_bytes("the flushed vote"));
+  spoil(kDataFile, as_text(sealed), "another checksum");
+  BOOST_REQUIRE(open->store.commit(std::vector<Record>{{Table::journal, to_bytes("V"), to_bytes("a later vote")}}));
+  open.reset();
+  BOOST_TEST(std::holds_alternative<Sound>(inspect_store(scratch.path()).value().verdict));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

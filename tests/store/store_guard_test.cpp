@@ -1,5 +1,5 @@
 // A separate process checks a store before it is trusted.
-#include "store/wal/store_guard.hpp"
+#include "replica/repair/store_guard.hpp"
 
 #include <pthread.h>
 #include <signal.h>
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_SUITE(store_guard)
 BOOST_AUTO_TEST_CASE(a_blank_store_is_sound_and_is_claimed_once_by_its_replica) {
   Scratch scratch;
   BOOST_REQUIRE(create_blank_store(scratch.path(), kOurs.replica).has_value());
-  BOOST_TEST(check_in_child(scratch.path()).value().check.sound());
+  BOOST_TEST(inspect_store(scratch.path()).value().check.sound());
   {
     const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
     BOOST_TEST(!Store::open(*disk, {kOurs.cluster, ReplicaId(3)}).has_value());
@@ -50,17 +50,17 @@ BOOST_AUTO_TEST_CASE(a_blank_store_is_sound_and_is_claimed_once_by_its_replica) 
     BOOST_TEST(!Store::open(*disk, kOurs).value().was_blank());
     BOOST_TEST(!Store::open(*disk, {Digest{{9}}, kOurs.replica}).has_value());
   }
-  BOOST_TEST(check_in_child(scratch.path()).value().check.sound());
+  BOOST_TEST(inspect_store(scratch.path()).value().check.sound());
 }
 
 BOOST_AUTO_TEST_CASE(a_sound_or_missing_store_passes) {
   Scratch scratch;
-  BOOST_TEST(!check_in_child(scratch.path() / "none").value().exists);
-  BOOST_TEST(!check_in_child(scratch.path()).value().exists);
+  BOOST_TEST(!inspect_store(scratch.path() / "none").value().exists);
+  BOOST_TEST(!inspect_store(scratch.path()).value().exists);
   testing::write_to_file(scratch.path() / "data.mdb", {});
-  BOOST_TEST(!check_in_child(scratch.path()).value().exists);
+  BOOST_TEST(!inspect_store(scratch.path()).value().exists);
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
-  const GuardVerdict verdict = check_in_child(scratch.path()).value();
+  const Inspection verdict = inspect_store(scratch.path()).value();
   BOOST_TEST(verdict.exists);
   BOOST_TEST(verdict.check.sound());
   BOOST_TEST(verdict.check.content.of(Table::archive).records == kSlots);
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(damage_is_a_verdict) {
   Bytes file = testing::content_of_file(scratch.path() / "data.mdb");
   file[4096 + 20] ^= 1;
   testing::write_to_file(scratch.path() / "data.mdb", file);
-  const GuardVerdict verdict = check_in_child(scratch.path()).value();
+  const Inspection verdict = inspect_store(scratch.path()).value();
   BOOST_TEST(!verdict.check.sound());
   BOOST_TEST(mentions(verdict.check.problems().front(), "page 1"), verdict.check.problems().front());
 }
@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
   fill(*LmdbDisk::open(scratch.path(), OpenMode::read_write).value());
   BOOST_TEST(try_reading(scratch.path()).has_value());
   children_die = true;
-  const auto verdict = check_in_child(scratch.path());
+  const auto verdict = inspect_store(scratch.path());
   const auto read = try_reading(scratch.path());
   children_die = false;
   BOOST_TEST(mentions(verdict.value().check.fault.value_or(""), "died of signal"));
@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
 BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {
   Scratch scratch;
   const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
-  const auto verdict = check_in_process(scratch.path());
+  const auto verdict = inspect_store(scratch.path());
   BOOST_REQUIRE(!verdict.has_value());
   BOOST_TEST(mentions(verdict.error().message, "is in use by another process"), verdict.error().message);
 }

@@ -18,10 +18,10 @@ void roll_back(sim::Cluster& world, sim::Host& host, const MemoryDisk& old) {
   if (engine.lab.rollback_barrier == nullptr || host.status().role != engine.descriptor.following_role) return;
   const std::optional<SequenceNumber> barrier = engine.lab.rollback_barrier(old, host.disk());
   if (!barrier) return;
-  const SequenceNumber last = std::max(*barrier, host.replica().executed());
+  const SequenceNumber last = std::max(*barrier, host.participant().executed());
   for (std::uint32_t index = 0; index < world.host_count(); ++index) {
     const sim::Host& other = world.host(index);
-    if (&other != &host && (!other.is_up() || other.replica().executed() < last)) return;
+    if (&other != &host && (!other.is_up() || other.participant().executed() < last)) return;
   }
 
   // Let the oracles check the replica's writes before they are undone.

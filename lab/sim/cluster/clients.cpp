@@ -7,6 +7,7 @@
 #include "crypto/batch.hpp"
 #include "lab/sim/cluster/client_process.hpp"
 #include "net/codec/hint.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater::sim {
 
@@ -37,7 +38,7 @@ void Clients::tick() {
   constexpr std::uint64_t kNewKeyMs = 100;
   if (!context_.options.may_change || context_.now_ms() % kNewKeyMs != 0) return;
   for (const Host& host : hosts_) {
-    if (!host.is_up() || host.is_byzantine()) continue;
+    if (!host.is_up() || host.is_byzantine() || host.is_repairing()) continue;
     for (const auto& [id, entry] : host.replica().group().clients()) {
       if (entry.version > KeyVersion(0) || entry.is_revoked) use_entry(id, entry);
     }

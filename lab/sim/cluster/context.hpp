@@ -22,7 +22,7 @@ struct Hooks {
   std::function<void(std::uint32_t to, const Request&, const adversary::Delivery&)> on_request;
   std::function<void(std::uint32_t from, const Reply&, const adversary::Delivery&)> on_reply;
   // Called when any replica starts, correct or not, once Cluster::observe() has run. It may add an observer.
-  std::function<void(std::uint32_t index, Replica&)> on_start;
+  std::function<void(std::uint32_t index, Participant&)> on_start;
   std::function<void()> on_tick;  // every kTickMs
   // Called with each durable transaction, in the form that the disk received: with checksums.
   std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;

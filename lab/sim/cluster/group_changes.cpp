@@ -1,5 +1,7 @@
 #include "lab/sim/cluster/group_changes.hpp"
 
+#include "replica/replica.hpp"
+
 namespace breakwater::sim {
 
 const Operator& GroupChanges::start(Change change, std::optional<Proposal> proposal) {
@@ -19,7 +21,7 @@ void GroupChanges::tick() {
   for (Host& host : hosts_) {
     if (!host.is_up() || host.reconfigurator().chain().latest().name == history_.latest().name) continue;
     const ChainEntry& known = host.reconfigurator().chain().latest();
-    const PlannedChange* const plan = host.replica().group().plan();
+    const PlannedChange* const plan = host.is_repairing() ? nullptr : host.replica().group().plan();
     const auto can_ask = [&](const Configuration& asked) { return tells_of_changes(asked, hosts_, history_, &host); };
     if (!can_ask(known.configuration) && !(plan != nullptr && plan->ends == known.name && can_ask(plan->next)))
       host.restart_with(history_);

@@ -7,6 +7,7 @@
 #include "audit/models/sales.hpp"
 #include "lab/adversary/client_names.hpp"
 #include "lab/sim/cluster/rosters.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater::sim {
 

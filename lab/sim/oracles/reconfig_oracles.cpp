@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "lab/adversary/client_names.hpp"
+#include "replica/replica.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::sim {

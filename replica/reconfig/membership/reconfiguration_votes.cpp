@@ -7,12 +7,14 @@
 #include "core/mutant.hpp"
 #include "replica/reconfig/membership/reconfigurator.hpp"
 #include "replica/reconfig/proof_of_possession.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
 // Signs and sends the vote to end the configuration. The caller guarantees that all executed slots are durable. The
 // vote follows from the state alone, so a replica that restarts signs the same vote again.
 void Reconfigurator::vote_for_end() {
+  if (replica_ == nullptr) return;
   const GroupState& group = replica_->group();
   if (member_role_ != MemberRole::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined)
     return;
@@ -42,7 +44,7 @@ bool Reconfigurator::take(ReplicaId from, const EndVote& vote) {
     refusal = RejectReason::bad_signature;
   }
   if (refusal) {
-    replica_->count_rejected(*refusal);
+    participant_->count_rejected(*refusal);
     return false;
   }
   const bool is_first = end_votes_.insert_or_assign(from, vote).second;
@@ -62,7 +64,8 @@ void Reconfigurator::count_end_votes() {
   if (reconfiguration.votes.size() == needed) BW_ASSERT(learned_chain_.add(reconfiguration));
 }
 
-GroupReport Reconfigurator::answer(const GroupQuery& question) {
+std::optional<GroupReport> Reconfigurator::answer(const GroupQuery& question) {
+  if (replica_ == nullptr) return std::nullopt;
   const GroupState& group = replica_->group();
   GroupReport report;
   report.latest = chain_.latest().name;

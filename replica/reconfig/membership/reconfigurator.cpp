@@ -6,6 +6,8 @@
 
 #include "core/mutant.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
+#include "replica/repair/repairer.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater {
 
@@ -74,10 +76,8 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
   if (auto retired = self->retire_keys(*transition); !retired) return std::unexpected(retired.error());
   const auto replica_parts = self->make_parts(*transition);
   if (!replica_parts) return std::unexpected(replica_parts.error());
-  auto replica = Replica::recover(*replica_parts);
-  if (!replica) return std::unexpected(replica.error());
-  self->replica_ = std::move(*replica);
-  if (self->membership_.votes && self->replica_->executed() < self->chain_.first_state().slot) {
+  if (auto started = self->start(*replica_parts); !started) return std::unexpected(started.error());
+  if (self->membership_.votes && self->participant_->executed() < self->chain_.first_state().slot) {
     return fatal_error(fmt::format(
         "{} lacks the state from which this group was restored; run 'breakwater group restore apply'", store.where()));
   }
@@ -85,6 +85,17 @@ std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recov
     if (auto claimed = store.claim(); !claimed) return std::unexpected(claimed.error());
   }
   return self;
+}
+
+std::expected<void, StoreError> Reconfigurator::start(const ReplicaParts& parts) {
+  const auto losses = losses_of(parts.store);
+  if (!losses) return std::unexpected(losses.error());
+  if (losses->any())
+    return Repairer::begin(parts).transform([&](auto repairer) { participant_ = std::move(repairer); });
+  return Replica::recover(parts).transform([&](std::unique_ptr<Replica> replica) {
+    replica_ = replica.get();
+    participant_ = std::move(replica);
+  });
 }
 
 std::expected<void, StoreError> Reconfigurator::read_store() {
@@ -155,11 +166,15 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
       fmt::format("{}: the key is missing; restore it, or {}", parts_.keys.where(), parts_.lost_store_advice));
 }
 
+bool Reconfigurator::is_at(const Reconfiguration& end) const {
+  return replica_ != nullptr && replica_->executed() == end.slot && replica_->state_digest() == end.root;
+}
+
 // If the state is exactly the one at which a configuration ended, it belongs to the next configuration.
 MembershipRecord Reconfigurator::current_membership() {
   const MembershipRecord membership = learner_ != nullptr ? learner_->membership() : membership_;
   const Reconfiguration* const end = learned_chain_.end_of(*learned_chain_.named(membership.chain_entry));
-  if (end == nullptr || replica_->executed() != end->slot || replica_->state_digest() != end->root) return membership;
+  if (end == nullptr || !is_at(*end)) return membership;
   return {end->name(), false, membership.votes_from};
 }
 
@@ -168,14 +183,14 @@ bool Reconfigurator::may_need_transition() const {
   if (learner_ == nullptr || is_released_) return false;
   if (learner_->membership() != membership_) return true;
   const Reconfiguration* const end = chain_.end_of(chain_entry());
-  if (end != nullptr) return replica_->executed() == end->slot && replica_->state_digest() == end->root;
+  if (end != nullptr) return is_at(*end);
   return member_role_ == MemberRole::learns && is_member_;
 }
 
 std::expected<void, StoreError> Reconfigurator::run() {
   for (;;) {
-    if (auto done = replica_->run(); !done) return done;
-    if (replica_->is_paused() || replica_->has_repaired()) return {};
+    if (auto done = participant_->run(); !done) return done;
+    if (participant_->is_paused() || participant_->must_restart()) return {};
     if (transition_) {
       if (auto done = finish_transition(); !done) return done;
       continue;
@@ -204,14 +219,14 @@ std::expected<void, StoreError> Reconfigurator::begin_transition() {
     });
     if (!read) return read;
   }
-  replica_->close(std::move(records));
+  participant_->close(std::move(records));
   transition_ = *transition;
   return {};
 }
 
 std::expected<void, StoreError> Reconfigurator::finish_transition() {
   const Transition transition = *std::exchange(transition_, std::nullopt);
-  replica_->leave();
+  participant_->leave();
   learner_ = nullptr;
   if (chain_.latest().name != learned_chain_.latest().name) {
     begun_.clear();
@@ -223,8 +238,8 @@ std::expected<void, StoreError> Reconfigurator::finish_transition() {
   if (auto retired = retire_keys(transition); !retired) return retired;
   const auto replica_parts = make_parts(transition);
   if (!replica_parts) return std::unexpected(replica_parts.error());
-  if (auto entered = replica_->enter(*replica_parts); !entered) return entered;
-  if (wall_clock_ != AgreedTime(0)) replica_->tick(wall_clock_);  // an engine needs the time before it can lead
+  if (auto entered = participant_->enter(*replica_parts); !entered) return entered;
+  if (wall_clock_ != AgreedTime(0)) participant_->tick(wall_clock_);  // an engine needs the time before it can lead
   return {};
 }
 
@@ -287,7 +302,8 @@ std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transit
     Learner::Parts learner{
         parts_.self, chain_,     membership_,    engine_parts->factory,    engine_parts->slot_checker_of(chain_entry()),
         others,      is_member_, parts_.max_lag, parts_.reader.has_value()};
-    if (parts_.reader) learner.history_digest = [this](SequenceNumber slot) { return replica_->history_digest(slot); };
+    if (parts_.reader)
+      learner.history_digest = [this](SequenceNumber slot) { return participant_->history_digest(slot); };
     learner_factory_ = std::make_unique<LearnerFactory>(std::move(learner), learner_);
   }
   return ReplicaParts{.self = parts_.self,
@@ -313,21 +329,20 @@ bool Reconfigurator::take(const ChainResponse& answer, std::optional<ReplicaId> 
   if (from && latest.member(*from) != nullptr && answer.votes_in == latest.number) begun_.insert(*from);
   if (transition_) return false;
   const std::size_t before = learned_chain_.reconfigurations().size();
-  if (!learned_chain_.follow(answer.reconfigurations)) replica_->count_rejected(RejectReason::bad_certificate);
+  if (!learned_chain_.follow(answer.reconfigurations)) participant_->count_rejected(RejectReason::bad_certificate);
   return learned_chain_.reconfigurations().size() > before;
 }
 
 ChainResponse Reconfigurator::answer(const ChainRequest& question) const {
   ChainResponse answer = answer_from(chain_, question.known);
-  if (member_role_ == MemberRole::votes && !replica_->is_repairing())
-    answer.votes_in = chain_.latest().configuration.number;
+  if (member_role_ == MemberRole::votes && replica_ != nullptr) answer.votes_in = chain_.latest().configuration.number;
   return answer;
 }
 
 void Reconfigurator::tick(AgreedTime wall_clock) {
   ++ticks_;
   wall_clock_ = wall_clock;
-  replica_->tick(wall_clock);
+  participant_->tick(wall_clock);
 }
 
 // A former member may stop once n-f members have begun the new configuration: the correct ones can serve the rest.

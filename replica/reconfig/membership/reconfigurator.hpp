@@ -15,11 +15,13 @@
 #pragma once
 
 #include "replica/learner.hpp"
+#include "replica/participant.hpp"
 #include "replica/reconfig/key_ring.hpp"
 #include "replica/reconfig/messages.hpp"
-#include "replica/replica.hpp"
 
 namespace breakwater {
+
+class Replica;
 
 enum class MemberRole : std::uint8_t {
   votes,   // in the latest configuration
@@ -83,8 +85,9 @@ class Reconfigurator {
 
   // Returns the replica, which is the same object in every configuration. It takes all input except the messages below.
   // Call tick() and run() on the reconfigurator, not on the replica.
-  Replica& replica() { return *replica_; }
-  const Replica& replica() const { return *replica_; }
+  Participant& participant() const { return *participant_; }
+  // The same object with its state. Null if the store has losses: the participant is then a Repairer.
+  Replica* replica() const { return replica_; }
   const Chain& chain() const { return chain_; }
   // Whether it has learned of a configuration that this program is too old to run.
   bool lacks_protocol_version() const {
@@ -100,10 +103,11 @@ class Reconfigurator {
   bool take(const ChainResponse& answer, std::optional<ReplicaId> from = std::nullopt);
   ChainResponse answer(const ChainRequest& question) const;
   // Reports on the group. The caller must clear `with_next_keys` unless the question comes from an operator.
-  GroupReport answer(const GroupQuery& question);
+  // It returns nothing during a repair, because there is no state to answer from.
+  std::optional<GroupReport> answer(const GroupQuery& question);
 
   void tick(AgreedTime wall_clock);
-  // Like Replica::run(). Also an error if the replica cannot go on in the latest configuration.
+  // Like Participant::run(). Also an error if the replica cannot go on in the latest configuration.
   std::expected<void, StoreError> run();
 
   // True once a replica that leaves is no longer needed. Its keys are erased then.
@@ -129,6 +133,8 @@ class Reconfigurator {
   Reconfigurator(Parts parts, Chain chain)
       : parts_(std::move(parts)), chain_(std::move(chain)), learned_chain_(chain_) {}
   std::expected<void, StoreError> read_store();
+  std::expected<void, StoreError> start(const ReplicaParts& parts);
+  bool is_at(const Reconfiguration& end) const;
   std::expected<Transition, StoreError> choose(MembershipRecord membership) const;
   MembershipRecord current_membership();
   bool may_need_transition() const;
@@ -154,7 +160,8 @@ class Reconfigurator {
   std::optional<Transition> transition_;  // the transition under way; its records wait for the disk
   std::unique_ptr<EngineFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
-  std::unique_ptr<Replica> replica_;
+  std::unique_ptr<Participant> participant_;
+  Replica* replica_ = nullptr;
 
   std::optional<Reconfiguration> ending_;  // the reconfiguration that this replica has voted for
   std::map<ReplicaId, EndVote> end_votes_;

@@ -123,7 +123,7 @@ BOOST_DATA_TEST_CASE(a_second_damage_adds_no_slot_that_the_replica_never_had, kE
   for (const std::uint64_t slot : {std::uint64_t{1}, last.value - 1})
     group.spoil(2, Table::archive, sequence_key(SequenceNumber(slot)));
   group.world.host(2).revive();
-  BOOST_TEST(group.world.host(2).replica().executed() == last);
+  BOOST_TEST(group.world.host(2).participant().executed() == last);
   for (const std::uint32_t id : group.all()) group.world.host(id).revive();
   group.expect_repair({2});
 }

@@ -11,10 +11,10 @@
 #include "node/host/shared_settings.hpp"
 #include "node/os/system_environment.hpp"
 #include "replica/repair/rebuild.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater::damage {
 
@@ -136,10 +136,10 @@ std::expected<std::optional<Restart::RecoveredState>, std::string> Restart::run(
 
 std::expected<std::optional<Restart::RecoveredState>, std::string> Restart::rebuild() {
   MemoryDisk fresh;
-  const auto into_memory = [&](const Remains& remains, Disk*) {
-    return rebuild_store(remains, &fresh, AgreedTime(kNowUs));
-  };
-  if (!rebuild_file(scratch_, {into_memory}, std::nullopt)) return std::optional<RecoveredState>{};
+  const RawStore files = RawStore::read(scratch_ / kDataFile, scratch_, {}, {}).value();
+  const auto keep = [&](const Record& record) { std::ignore = fresh.commit({&record, 1}); };
+  if (files.refusal() || std::holds_alternative<Refused>(rebuild_store(files.remains(), keep, AgreedTime(kNowUs))))
+    return std::optional<RecoveredState>{};
   if (!check_content(fresh).value().is_intact()) return std::unexpected("the rebuilt store is damaged");
 
   const Store store = Store::open_any(fresh).value();
@@ -208,7 +208,7 @@ std::expected<Restart::RecoveredState, std::string> Restart::start() {
   if (auto failed = turn_over(*store)) return std::unexpected(*failed);
   replica->reset();
   disk->reset();
-  const auto after = check_in_process(scratch_);
+  const auto after = inspect_store(scratch_, {.checks_in_child = false});
   if (!after) return std::unexpected(after.error().message);
   if (!after->check.sound()) return std::unexpected("after more work: " + after->check.problems().front());
   return outcome;

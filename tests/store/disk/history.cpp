@@ -77,6 +77,8 @@ std::expected<std::unique_ptr<WalDisk>, std::string> start_on(const std::filesys
   sim::Cluster world(script().options);
   auto trusted = open_trusted(store, world.group().identity_of(ReplicaId(0)));
   if (!trusted) return std::unexpected(trusted.error().message);
+  if (repair_history_of(trusted->store).repairs > 0)
+    return std::unexpected("it was damaged: " + trusted->fixed.front());
   world.host(0).crash();
   world.host(0).disk().wipe();
   const auto all = records_of(*trusted->disk);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "store/wal/store_guard.hpp"
+#include "replica/repair/store_guard.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::disk_tests {

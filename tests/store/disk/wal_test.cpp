@@ -2,7 +2,6 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/random.hpp"
-#include "replica/repair/rebuild.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/store/disk/calls.hpp"
 #include "tests/store/disk/history.hpp"
@@ -46,9 +45,9 @@ struct Voter {
     std::filesystem::create_directory(copy.store());
     write_to_file(copy.store() / "data.mdb", data.empty() ? file("data.mdb") : data);
     if (log) write_to_file(copy.store() / "wal", *log);
-    const bool is_sound = check_in_process(copy.store()).value().check.sound();
+    const Verdict verdict = inspect_store(copy.store(), {.checks_in_child = false}).value().verdict;
     const auto disk = WalDisk::open(copy.store(), OpenMode::read_write);
-    BOOST_TEST(disk.has_value() == is_sound);
+    BOOST_TEST(disk.has_value() != std::holds_alternative<Refused>(verdict));
     return disk ? std::optional(content_of(**disk)) : std::nullopt;
   }
 
@@ -62,7 +61,7 @@ struct Voter {
     std::filesystem::create_directory(copy.store());
     write_to_file(copy.store() / "data.mdb", data);
     write_to_file(copy.store() / "wal", log);
-    if (open_trusted(copy.store(), running.store.identity(), {std::bind_back(rebuild_store, AgreedTime())})) return true;
+    if (open_trusted(copy.store(), running.store.identity())) return true;
     BOOST_TEST(content_of_file(copy.store() / "wal") == log);
     BOOST_TEST(content_of_file(copy.store() / "data.mdb") == data);
     return false;
@@ -87,7 +86,7 @@ BOOST_AUTO_TEST_CASE(damage_in_a_synced_record_stops_the_start_and_other_damage_
     Bytes log = sound;
     std::uint8_t* const sector = &log[at / 512 * 512];
     switch (choice.below(is_behind_end ? 3 : 4)) {
-      case 0: log[at] ^= static_cast<std::uint8_t>(1 + choice.below(255)); break;
+      case 0: log[at] ^= static_cast<std::uint8_t>(3 << choice.below(7)); break;
       case 1: std::fill_n(sector, 512, 0); break;
       case 2: std::copy_n(sound.end() - 512, 512, sector); break;  // an unused sector, in the wrong place
       default: std::fill_n(&log[write.offset], write.length, 0);
@@ -186,12 +185,51 @@ BOOST_AUTO_TEST_CASE(a_log_without_a_manifest_is_deleted_only_if_it_was_flushed)
   for (std::uint8_t n = 0; n < 2; ++n) commit({Table::journal, Bytes{n}, Bytes{n}});
   write_to_file(copy.store() / "data.mdb", stopped);
   write_to_file(copy.store() / "wal", file("wal"));
-  BOOST_TEST(!WalDisk::open(copy.store(), OpenMode::read_write).has_value());
+  BOOST_TEST(!open_trusted(copy.store(), running.store.identity()).has_value());
+
+  // The later blocks show that too.
+  commit({Table::journal, Bytes{2}, Bytes{2}});
+  Bytes log = file("wal");
+  for (const std::size_t half : {std::size_t{0}, log.size() / 2}) std::fill_n(&log[half], 4096, 0);
+  write_to_file(copy.store() / "wal", log);
+  BOOST_TEST(std::get<Refused>(inspect_store(copy.store()).value().verdict) == Refused::old_copy);
+}
+
+BOOST_AUTO_TEST_CASE(a_block_of_ones_is_no_newer_log) {
+  Bytes log = file("wal");
+  std::fill_n(log.begin(), 4096, 0xff);
+  const Digest content = content_of(*running.disk);
+  running.disk = nullptr;
+  write_to_file(scratch.store() / "wal", log);
+  BOOST_TEST(content_of(*open_trusted(scratch.store(), running.store.identity()).value().disk) == content);
+}
+
+BOOST_AUTO_TEST_CASE(one_wrong_bit_in_a_sector_is_corrected) {
+  for (const std::uint64_t seed : testing::sampled_seeds(4)) {
+    Random choice(seed);
+    Bytes log = file("wal");
+    log[log_writes.back().offset + choice.below(log_writes.back().length)] ^= 1 << seed % 8;
+    BOOST_TEST(restart(log) == content_of(*running.disk), seed);
+  }
+}
+
+// The two meta pages then have equal heads, as they do after a transaction that changes no record.
+BOOST_AUTO_TEST_CASE(a_root_that_leads_to_the_older_tree_is_refused) {
+  constexpr std::size_t kPage = 4096, kMainRoot = 128, kNumber = 144;
+  commit({Table::journal, Bytes{0}, Bytes(WalFile::kFileBytes / 2)});  // too large for the log
+  Bytes data = file("data.mdb");
+  const auto number = [&](std::size_t page) { return Reader(ByteView(data).subspan(page + kNumber)).u64(); };
+  const std::size_t newest = number(0) > number(kPage) ? 0 : kPage;
+  std::copy_n(&data[kPage - newest + kMainRoot], 8, &data[newest + kMainRoot]);
+  std::filesystem::copy(scratch.store(), copy.store());
+  write_to_file(copy.store() / "data.mdb", data);
+  BOOST_TEST(!open_trusted(copy.store(), running.store.identity()).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_key_of_the_manifest_does_not_mean_that_there_is_no_log) {
   commit({Table::evidence, to_bytes("a proof"), Bytes{1}});
-  commit({Table::journal, Bytes{0}, Bytes(WalFile::kFileBytes / 2)});  // too large for the log, so all votes are flushed
+  commit(
+      {Table::journal, Bytes{0}, Bytes(WalFile::kFileBytes / 2)});  // too large for the log, so all votes are flushed
   commit({Table::journal, Bytes{0}, Bytes{1}});
   BOOST_TEST(starts_after_flip(file("wal"), file("data.mdb"), "a proof"));
   BOOST_TEST(!starts_after_flip(file("wal"), file("data.mdb"), std::string_view("\3\0wal", 5)));

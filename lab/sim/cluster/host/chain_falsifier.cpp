@@ -3,6 +3,7 @@
 #include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
 #include "replica/reconfig/codec/codec.hpp"
+#include "replica/replica.hpp"
 
 namespace breakwater::sim {
 
@@ -67,8 +68,8 @@ CatchUpResponse ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigur
   const Chain& chain = sender.chain();
   const ChainEntry& chain_entry = chain.of_slot(answer.after.next());
   const Reconfiguration* const reconfiguration = chain.end_of(chain_entry);
-  const std::optional<SequenceNumber> end =
-      reconfiguration != nullptr ? reconfiguration->slot : sender.replica().group().end();
+  std::optional<SequenceNumber> end = sender.replica() == nullptr ? std::nullopt : sender.replica()->group().end();
+  if (reconfiguration != nullptr) end = reconfiguration->slot;
   if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
     // Pipelining may have certified slots after the configuration's last one, so offer one with a valid certificate.
     answer.slots->resize(end->value - answer.after.value);

@@ -9,6 +9,7 @@
 #include "lab/sim/network/transports.hpp"
 #include "node/node.hpp"
 #include "replica/repair/rebuild.hpp"
+#include "replica/replica.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/content_check.hpp"
 
@@ -151,7 +152,11 @@ Host::Host(ReplicaId id, Context& context, Group& group, Network& network)
 Host::~Host() = default;
 
 const Reconfigurator& Host::reconfigurator() const { return *process_->reconfigurator; }
-Replica& Host::replica() const { return process_->reconfigurator->replica(); }
+Participant& Host::participant() const { return reconfigurator().participant(); }
+Replica& Host::replica() const {
+  BW_ASSERT(!is_repairing());
+  return *reconfigurator().replica();
+}
 const EngineFactory& Host::factory() const { return process_->host->engine().factory(); }
 Store& Host::store() const { return *process_->store; }
 
@@ -233,7 +238,9 @@ std::expected<void, std::string> Host::start_process() {
                                            known_);
   if (!recovered) return std::unexpected(recovered.error().message);
   p.reconfigurator = std::move(*recovered);
-  if (auto admitted = p.host->admit(replica().group()); !admitted) return admitted;
+  if (const Replica* const whole = p.reconfigurator->replica()) {
+    if (auto admitted = p.host->admit(whole->group()); !admitted) return admitted;
+  }
   p.host->transport().listen();
 
   p.parts.emplace(
@@ -249,9 +256,10 @@ std::expected<void, std::string> Host::check_and_rebuild() {
   const ContentCheck check = check_content(*disk_).value();
   if (check.is_intact()) return {};
   MemoryDisk fresh;
-  const auto rebuilt = rebuild_store(remains_of(*disk_), &fresh, AgreedTime(kEpochUs + 1000 * context_.now_ms()));
-  if (!rebuilt) return std::unexpected(check.problems().front());
-  context_.note(fmt::format("  {} rebuilds its store: {}", index(), *rebuilt));
+  const auto keep = [&](const Record& record) { BW_ASSERT(fresh.commit({&record, 1})); };
+  const Verdict verdict = rebuild_store(remains_of(*disk_), keep, AgreedTime(kEpochUs + 1000 * context_.now_ms()));
+  if (std::holds_alternative<Refused>(verdict)) return std::unexpected(check.problems().front());
+  context_.note(fmt::format("  {} rebuilds its store: {}", index(), std::get<Repairable>(verdict).describe()));
   *disk_ = fresh;
   return {};
 }
@@ -286,8 +294,8 @@ void Host::attach_step_observer() {
 }
 
 void Host::report_start() {
-  context_.tell(id(), &Observer::started, replica().executed());
-  if (context_.hooks.on_start) context_.hooks.on_start(index(), replica());
+  context_.tell(id(), &Observer::started, participant().executed());
+  if (context_.hooks.on_start) context_.hooks.on_start(index(), participant());
 }
 
 void Host::revive() {
@@ -454,13 +462,13 @@ bool Host::is_faulty(const Member& member) const {
 
 bool Host::has_losses() const { return disk_->get(Table::meta, as_bytes(Losses::kKey)).value().has_value(); }
 
-bool Host::is_repairing() const { return is_up() && replica().is_repairing(); }
+bool Host::is_repairing() const { return is_up() && reconfigurator().replica() == nullptr; }
 
 std::set<ReplicaId> Host::twinned() const { return process_->node->check_health().twinned; }
 
 StatusReport Host::report() const {
   StatusReport report = make_brief_report(process_->parts.value());
-  report.commands = replica().counters().commands;
+  report.commands = participant().counters().commands;
   process_->metrics.report(report);
   return report;
 }

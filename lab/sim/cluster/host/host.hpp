@@ -80,12 +80,13 @@ class Host final : public Party, private Environment {
 
   // For the rest, the caller guarantees that the process is up. References last until the process ends.
   const Reconfigurator& reconfigurator() const;
-  Replica& replica() const;
+  Participant& participant() const;
+  Replica& replica() const;  // unless is_repairing()
   const EngineFactory& factory() const;
   Store& store() const;
-  EngineStatus status() const { return replica().status(); }
+  EngineStatus status() const { return participant().status(); }
   StatusReport report() const;  // the brief one of a real process, with its commands and latencies
-  std::uint64_t rejected(RejectReason why) const { return replica().counters().rejected[std::to_underlying(why)]; }
+  std::uint64_t rejected(RejectReason why) const { return participant().counters().rejected[std::to_underlying(why)]; }
   std::set<ReplicaId> twinned() const;  // the members that its health report says run twice
   const PhaseTotals& phase_totals() const;
   std::vector<Conviction> convictions() const;  // from the evidence in its store
