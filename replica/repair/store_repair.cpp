@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <ranges>
 
+#include "core/assert.hpp"
 #include "core/engine/retention.hpp"
+#include "core/mutant.hpp"
 #include "replica/engine_descriptor.hpp"
+#include "replica/repair/rebuild.hpp"
 #include "replica/superseded_history.hpp"
 #include "store/repair.hpp"
 
@@ -64,6 +67,9 @@ StoreRepair::StoreRepair(Parts parts, Losses losses, const Recovered& recovered)
   } else if (std::exchange(losses_.lacks_root, false)) {
     outbox_.put(Table::roots, sequence_key(parts_.checkpoint), Writer().fixed(parts_.nodes[1]).take());
   }
+  if (!journals_keep_slots() || mutant(Mutant::waits_for_own_slot)) return;
+  take_slots_from_journal();
+  give_up_slots_after_checkpoint();
 }
 
 std::expected<MessagePtr, RejectReason> StoreRepair::admit(MessagePtr message, std::optional<ReplicaId>) const {
@@ -159,6 +165,46 @@ EngineStatus StoreRepair::status(Detail) const {
 
 // --- slots
 
+bool StoreRepair::are_slots_gone() const {
+  return (mutant(Mutant::slots_renew_patience) ? ticks_without_slot_ : ticks_with_quorum_) >= kPatienceTicks;
+}
+
+// If the journal is a log, its entries up to the checkpoint are the ones that this replica has executed.
+void StoreRepair::take_slots_from_journal() {
+  const ProofFormat& format = parts_.chain_entry.configuration.descriptor().proofs;
+  if (format.make_checker != nullptr || format.votes_per_slot || format.undecided_slots == nullptr) return;
+  for (Bytes& record : format.undecided_slots(recovered_.journal)) {
+    const SequenceNumber n = format.decode_slot(record).value_or(StoredSlot{}).sequence;
+    if (n <= parts_.chain_entry.base || n > parts_.checkpoint || !losses_.slots.contains(n)) continue;
+    outbox_.put(Table::archive, sequence_key(n), std::move(record));
+    losses_.slots.remove(n, n);
+  }
+}
+
+// The replica goes on as if it had crashed before it archived the first lost slot after its last root. The journals
+// decide that slot and the later ones again. Their certificates stay, for audits.
+void StoreRepair::give_up_slots_after_checkpoint() {
+  const auto last_root = parts_.store.last_key(Table::roots);
+  if (!last_root) return;
+  SlotRanges late = losses_.slots;
+  late.remove({},
+              std::max(parts_.checkpoint, sequence_of_key(last_root->value_or(Bytes())).value_or(parts_.checkpoint)));
+  if (late.empty()) return;
+
+  const SequenceNumber first = late.ranges().begin()->first;
+  BW_ASSERT(first > parts_.checkpoint);
+  std::vector<Record> records;
+  const auto read = parts_.store.scan(Table::archive, sequence_key(first), [&](ByteView key, ByteView slot) {
+    records.push_back({Table::archive, Bytes(key.begin(), key.end()), std::nullopt});
+    if (parts_.chain_entry.configuration.descriptor().signs)
+      records.push_back(copy_record(Table::transcripts, superseded_slot_key(*sequence_of_key(key), slot), slot));
+    return true;
+  });
+  if (!read) return;
+  for (Record& record : records) outbox_.persist(std::move(record));
+  losses_.slots.remove(first, losses_.slots.last());
+}
+
 // A slot needs its certificate. If its configuration has none, a weak quorum must send it. A member that has left
 // counts only for a configuration that it was in.
 void StoreRepair::take_slots(ReplicaId from, const CatchUpResponse& m) {
@@ -188,10 +234,11 @@ void StoreRepair::take_slots(ReplicaId from, const CatchUpResponse& m) {
   }
 }
 
-// The peers have dropped a slot from before the checkpoint. An archive has no gaps, so this one drops all up to there.
+// No peer has supplied an old slot. An archive has no gaps, so this one drops all up to there. Only an engine that
+// signs nothing needs the checkpoint's own slot, for its term.
 void StoreRepair::drop_slots_before_a_gap() {
   SlotRanges old = losses_.slots;
-  old.remove(parts_.checkpoint, losses_.slots.last());
+  old.remove(parts_.checkpoint.plus(parts_.chain_entry.configuration.descriptor().signs ? 1 : 0), old.last());
   const auto erasures = old.empty() || outbox_.has_records() ? std::nullopt : erasures_up_to(parts_.store, old.last());
   if (!erasures) return;
   for (const Record& erasure : *erasures) outbox_.persist(erasure);
@@ -282,16 +329,24 @@ std::vector<Snapshot> StoreRepair::states_to_fetch() const {
 }
 
 void StoreRepair::consider_fetch() {
-  if (fetching_ || ticks_ < next_fetch_at_) return;
+  // A donor can draw a fetch out, so the last resort does not wait for its end for ever.
+  if (losses_.lacks_leaves && ticks_with_quorum_ > 0 && ticks_with_quorum_ % (10 * kPatienceTicks) == 0)
+    take_last_resort();
+  if (is_over_ || fetching_ || ticks_ < next_fetch_at_) return;
   const bool waits_for_slots = !losses_.slots.empty() && !are_slots_gone();
   if (waits_for_slots || (!losses_.lacks_leaves && losses_.slots.last() < parts_.checkpoint)) return;
 
   const std::vector<Snapshot> states = states_to_fetch();
-  const bool has_tried_all = fetches_ >= states.size() && ticks_with_quorum_ >= kPatienceTicks;
+  const auto tries = [&](const Snapshot& state) -> auto& {
+    return fetches_[std::min(state.sequence, parts_.checkpoint.next())];
+  };
+  const auto next = std::ranges::min_element(states, {}, tries);
+  const bool has_tried_all = (states.empty() || tries(*next) > 0) && ticks_with_quorum_ >= kPatienceTicks;
   if (has_tried_all && losses_.lacks_leaves) take_last_resort();
   next_fetch_at_ = ticks_ + Pull::kPollTicks;
   if (is_over_ || states.empty()) return;
-  fetching_ = states[fetches_++ % states.size()];
+  ++tries(*next);
+  fetching_ = *next;
   outbox_.ready().fetch = Fetch{fetching_->sequence, fetching_->root};
 }
 
@@ -332,6 +387,7 @@ void StoreRepair::installed(bool ok) {
 // `leaves` turn the store's leaves into those of its own checkpoint, or of an earlier one. In that case the next start
 // replays the archive up to the last root.
 void StoreRepair::restore(SequenceNumber checkpoint, std::vector<Record> leaves) {
+  BW_ASSERT(checkpoint <= parts_.checkpoint && !is_over_);
   outbox_.ready().install.reset();
   for (Record& leaf : leaves) outbox_.persist(std::move(leaf));
   std::ignore = parts_.store.scan_keys(Table::staging, [&](ByteView key) {

@@ -20,7 +20,8 @@ namespace breakwater {
 // Once is_over(), the replica must start again from its store. One thread.
 class StoreRepair final : public Engine {
  public:
-  // How long peers that make a quorum with this replica may be of no help, before it settles for less.
+  // How long peers that make a quorum with this replica get to supply its slots, before it settles for less. Nothing
+  // that a donor sends extends that time.
   static constexpr std::uint64_t kPatienceTicks = 300;
 
   // Whatever Parts refers to must outlive this object.
@@ -63,7 +64,9 @@ class StoreRepair final : public Engine {
   void take_slots(ReplicaId from, const CatchUpResponse& m);
   void ask_donors();
   bool hears_quorum() const;
-  bool are_slots_gone() const { return ticks_without_slot_ >= kPatienceTicks; }
+  bool are_slots_gone() const;
+  void take_slots_from_journal();
+  void give_up_slots_after_checkpoint();
   void drop_slots_before_a_gap();
 
   bool is_vouched_for(const Snapshot& checkpoint) const;
@@ -95,7 +98,8 @@ class StoreRepair final : public Engine {
   std::optional<HoleFiller> filler_;  // while leaves are lacking
   bool searches_everywhere_ = false;
   std::optional<Snapshot> fetching_;
-  std::uint64_t fetches_ = 0, next_fetch_at_;
+  std::map<SequenceNumber, std::uint64_t> fetches_;  // how often each state was tried; all later ones count as one
+  std::uint64_t next_fetch_at_;
 };
 
 }  // namespace breakwater

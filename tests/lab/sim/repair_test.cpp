@@ -5,6 +5,7 @@
 
 #include "lab/sim/cluster/cluster.hpp"
 #include "replica/leaf_keys.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "replica/reconfig/messages.hpp"
 #include "store/repair.hpp"
 #include "tests/support/assertions.hpp"
@@ -98,10 +99,9 @@ BOOST_DATA_TEST_CASE(all_replicas_repair_each_other, kEngines, engine) {
   group.work(3);
 }
 
-BOOST_DATA_TEST_CASE(a_replica_that_lacks_its_last_slot_only_asks, kEngines, engine) {
+BOOST_DATA_TEST_CASE(a_replica_that_lacks_a_leaf_only_asks, kEngines, engine) {
   Group group(engine);
-  const Bytes last = group.world.host(0).disk().last_key(Table::archive).value().value();
-  for (const std::uint32_t id : group.all()) group.spoil(id, Table::archive, last);
+  for (const std::uint32_t id : group.all()) group.spoil_time(id);
   std::set<MessageKind> kinds;
   group.world.context().hooks.on_transmit = [&](auto, auto, const Message& message, auto&&) {
     kinds.insert(message.kind());
@@ -109,8 +109,41 @@ BOOST_DATA_TEST_CASE(a_replica_that_lacks_its_last_slot_only_asks, kEngines, eng
   for (const std::uint32_t id : group.all()) group.world.host(id).revive();
   group.world.clients().submit(1, booking::Cancel{"late"});
   group.world.run_for(15'000);
-  BOOST_TEST(kinds == (std::set{MessageKind::catch_up_request, MessageKind::catch_up_response}));
+  BOOST_TEST(kinds == (std::set{MessageKind::catch_up_request, MessageKind::catch_up_response,
+                                MessageKind::state_request, MessageKind::state_answer}));
   BOOST_TEST(!group.world.all_answered());
+}
+
+BOOST_DATA_TEST_CASE(the_journals_give_back_the_slots_that_no_archive_has, kEngines, engine) {
+  for (const std::uint64_t after_checkpoint : {0, 1, 3}) {
+    Group group(engine);
+    const Bytes lost = sequence_key(group.checkpoint(0).plus(after_checkpoint));
+    for (const std::uint32_t id : group.all()) group.spoil(id, Table::archive, lost);
+    group.expect_repair(group.all());
+    group.work(10);
+  }
+}
+
+BOOST_DATA_TEST_CASE(a_slow_donor_does_not_keep_a_replica_from_voting, kEngines, engine) {
+  Group group(engine, true);
+  for (std::uint64_t slot = 1; slot <= 60; ++slot) group.spoil(2, Table::archive, sequence_key(SequenceNumber(slot)));
+  group.world.host(2).revive();
+  std::uint64_t sent_at = 0;
+  for (const std::uint32_t id : group.all()) {
+    group.world.host(id).tamper = [&](ByteView frame) -> std::optional<Bytes> {
+      auto body = is_chain_frame(frame) ? decode_chain_frame(frame) : std::unexpected(RejectReason::bad_structure);
+      auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
+      if (answer == nullptr || !answer->slots || answer->slots->empty()) return std::nullopt;
+      const bool is_due = group.world.now_ms() >= sent_at + 1000;
+      if (is_due) sent_at = group.world.now_ms();
+      answer->slots->resize(is_due ? 1 : 0);
+      return encode_chain_frame(*body);
+    };
+  }
+  group.world.run_for(2500);
+  BOOST_TEST(group.world.host(2).is_repairing());
+  group.world.run_for(1500);
+  BOOST_TEST((group.world.host(2).is_up() && !group.world.host(2).is_repairing()));
 }
 
 BOOST_DATA_TEST_CASE(a_second_damage_adds_no_slot_that_the_replica_never_had, kEngines, engine) {
