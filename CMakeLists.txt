@@ -94,7 +94,7 @@ breakwater_part(client client -O2 sdk/client)
 breakwater_part(server store -O2 store store/damage store/lmdb store/wal)
 breakwater_part(server replica -O2 replica replica/reconfig/membership replica/repair replica/transfer)
 breakwater_part(lab sim -O2 lab/sim lab/sim/adversary lab/sim/cluster lab/sim/cluster/host
-                lab/sim/crypto lab/sim/network lab/sim/oracles UNITS 3)
+                lab/sim/crypto lab/sim/disk lab/sim/network lab/sim/oracles UNITS 3)
 breakwater_part(server node -O2 node node/host node/monitoring node/os UNITS 2)
 breakwater_part(lab injection -O2 lab/injection lab/process)
 breakwater_part(server verification -O2 node/verification)

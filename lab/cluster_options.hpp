@@ -39,8 +39,11 @@ struct ClusterOptions {
   // If true, a party reads all input of one millisecond in one round, as it would under load. If false, each frame
   // begins a round of its own, unless the party is busy.
   bool whole_rounds = false;
-  bool real_crypto = false;                        // Ed25519 instead of fake signatures
-  bool checks_all_invariants = true;               // off for benchmarks, as in the real program
+  bool real_crypto = false;  // Ed25519 instead of fake signatures
+  // If true, correct replicas keep the store that we ship in files, in place of a map (lab/sim/disk/real_store.hpp).
+  bool real_stores = false;
+  std::uint32_t log_blocks = 1024;    // in each half of a real store's write-ahead log; a small log fills sooner
+  bool checks_all_invariants = true;  // off for benchmarks, as in the real program
   std::map<std::uint32_t, std::string> byzantine;  // each Byzantine replica's strategy, or an empty text
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   bool any_may_lie = false;                        // a replica may turn Byzantine during the run

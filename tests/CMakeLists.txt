@@ -31,8 +31,12 @@ target_compile_definitions(test_codec PRIVATE BREAKWATER_SOURCE_DIR="${PROJECT_S
 foreach(suite sim hazards mutants)  # the simulator runs faster with it
   target_link_libraries(test_${suite} PRIVATE ${allocator})
 endforeach()
-foreach(suite unit pbft hazards disk codec)
+foreach(suite unit pbft hazards codec)
   add_test(NAME ${suite} COMMAND test_${suite} --color_output=no)
+endforeach()
+add_test(NAME disk COMMAND test_disk --color_output=no --run_test=!promise_bits)
+foreach(engine pbft raft)
+  add_test(NAME promise_bits_${engine} COMMAND test_disk --color_output=no --run_test=promise_bits/${engine})
 endforeach()
 # Two cases are slow. The full tier's part `mutants` runs them, with and without their mutants.
 add_test(NAME mutants COMMAND test_mutants --color_output=no --run_test=!directed/slowness_ignored,complaints_unlimited)

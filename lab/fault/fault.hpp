@@ -13,7 +13,7 @@ using Fault = std::variant<
     Partition, Split, Isolate, CutLink, Clog, Swizzle, ThinLink, SetLinks, Heal,
     CrashAtSend, CrashAtCommit, CommitError, SyncError, DiskFull, FreeDisk, SlowDisk, SkewClock, StepClocks, FreezeClock,
     FlipBit, DamageStore, RollBack, Replay, Stall, HostileFrames, Flood, LyingClient, Impersonate, LateAttempt,
-    ChangeGroup, ChangeClient, LeakKeys>;
+    ChangeGroup, ChangeClient, LeakKeys, DamageFiles, PowerCut, NoRoom, Scrub>;
 // clang-format on
 
 // One fault of each kind, with default fields.

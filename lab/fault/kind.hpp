@@ -45,6 +45,7 @@ struct Kind {
   std::string_view counter = name;  // what `sim` counts it as; empty if it does not
   bool is_counted_later = false;    // the simulator counts it by itself, whenever it strikes
   bool damages_store = false;       // an audit may then find the replica's store unreadable
+  bool needs_files = false;         // it strikes only under ClusterOptions::real_stores
   bool works_by_message = false;    // for a fault of Processes: a group that runs already can play it
 };
 

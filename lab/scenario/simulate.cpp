@@ -43,9 +43,9 @@ sim::ClusterOptions world_options(const Scenario& scenario) {
 }
 
 bool is_about_safety(std::string_view property) {
-  constexpr std::string_view kOthers[] = {"liveness",      "bounded-wait",          "bounded-memory",
-                                          "bounded-work",  "no-innocent-throttled", "work-is-charged",
-                                          "no-false-twins"};
+  constexpr std::string_view kOthers[] = {"liveness",       "bounded-wait",          "bounded-memory",
+                                          "bounded-work",   "no-innocent-throttled", "work-is-charged",
+                                          "no-false-twins", "bounded-repair",        "whole-store-starts"};
   return std::ranges::count(kOthers, property) == 0;
 }
 

@@ -95,6 +95,12 @@ void Run::check_recovery() {
   } else {
     check_liveness();
     if (!found_ && o.may_change && !o.reconfiguration_schedule) change_once_more();
+    const bool lacks_progress = found_ && (found_->property == "liveness" || found_->property == "bounded-wait");
+    if (lacks_progress && !world_.survives_damage()) {
+      world_.context().count("damage-stops-group");
+      found_.reset();
+      if (o.may_change) return check_stores();  // the audit of a change expects that each member has caught up
+    }
     check_stores();
   }
   if (!found_ && o.lies_end) check_former_byzantine();

@@ -14,7 +14,8 @@ std::uint32_t client_of_operator(std::uint32_t index) { return index == 0 ? 0 : 
 void roll_back(sim::Cluster& world, sim::Host& host, const MemoryDisk& old) {
   sim::Context& context = world.context();
   const sim::GroupEngine& engine = host.engine();
-  if (context.options.may_change || !context.options.byzantine.empty() || !host.is_up()) return;
+  if (context.options.may_change || !context.options.byzantine.empty() || !host.is_up() || context.options.real_stores)
+    return;
   if (engine.lab.rollback_barrier == nullptr || host.status().role != engine.descriptor.following_role) return;
   const std::optional<SequenceNumber> barrier = engine.lab.rollback_barrier(old, host.disk());
   if (!barrier) return;
@@ -74,7 +75,7 @@ bool is_sound_elsewhere(sim::Cluster& world, const sim::Host& host, Table table,
 
 bool FlipBit::apply(sim::Cluster& world) const {
   sim::Host& host = world.host(replica.value);
-  if (!world.group_changes().may_lose(host) || host.condition().is_lost) return false;
+  if (!world.group_changes().may_lose(host) || host.condition().is_lost || host.real_store() != nullptr) return false;
   const auto chosen = host.disk().key_at(seed % std::max<std::size_t>(1, host.disk().size()));
   if (!chosen) return false;
   if (host.is_up()) host.crash();
@@ -89,7 +90,7 @@ bool FlipBit::apply(sim::Cluster& world) const {
 bool DamageStore::apply(sim::Cluster& world) const {
   constexpr std::array kTables{Table::leaves, Table::leaves, Table::archive, Table::archive, Table::roots};
   sim::Host& host = world.host(replica.value);
-  if (host.is_free() || host.condition().is_disk_full) return false;
+  if (host.is_free() || host.condition().is_disk_full || host.real_store() != nullptr) return false;
   Random random(seed);
   std::set<std::pair<Table, Bytes>> chosen;
   for (std::uint64_t i = 0; i < records; ++i) {

@@ -40,10 +40,16 @@ void draw_hostility(Draft& draft, bool floods);
 // Adds callers whose first attempt comes late. The group may then forget idempotency keys soon, or keep few.
 void draw_late_attempts(Draft& draft);
 // Damages stores, mostly several at once, and often while another fault or a change is under way. Call it last.
-// Unless `keeps_strategies`, some liars become bad donors.
-void draw_damage(Draft& draft, bool keeps_strategies);
+void draw_damage(Draft& draft);
+// Makes donors less helpful. Unless `keeps_strategies`, some liars become bad donors.
+void draw_donors(Draft& draft, bool keeps_strategies);
 // Each bit of `sides` gives the side of one host.
 fault::Split split_of(std::uint64_t sides, std::uint32_t hosts);
+
+// --- files.cpp
+
+// Gives the group real stores, and draws the faults of their files. Call it last.
+void draw_file_faults(Draft& draft);
 
 // --- changes.cpp
 

@@ -39,8 +39,8 @@ class ScenarioDraw : private Draft {
   Scenario draw() {
     using enum Profile;
     const Profile profile = given_.profile;
-    const bool is_swarm =
-        profile == mixed || profile == hostile || profile == changes || profile == retries || profile == damage;
+    const bool is_swarm = profile == mixed || profile == hostile || profile == changes || profile == retries ||
+                          profile == damage || profile == disk;
     const bool is_calm = profile == calm || (is_swarm && random.percent(8));
     is_brutal = profile == brutal || (is_swarm && random.percent(8));
     const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
@@ -75,7 +75,8 @@ class ScenarioDraw : private Draft {
     draw_commands(*this, given_.commands);
 
     const bool may_change = is_swarm && given_.byzantine.empty() && lab_.changes_members && !has_lies_of_its_own;
-    if (profile == changes || (may_change && one_in(profile == hostile || profile == damage ? 4 : 8)))
+    if (profile == changes ||
+        (may_change && one_in(profile == hostile || profile == damage || profile == disk ? 4 : 8)))
       draw_changes(*this);
     const bool books = !given_.own_service;
     if (!books) draw_own_commands(*this, given_.own_service);
@@ -83,8 +84,11 @@ class ScenarioDraw : private Draft {
     if (books && !is_beyond_bound && (profile == retries || (has_faults && one_in(5)))) draw_late_attempts(*this);
     if (is_hostile) draw_hostility(*this, floods);
     const bool repairs = options.descriptor().proofs.copy_in_journal != nullptr;
-    if (!has_lies_of_its_own && (profile == damage || (has_faults && repairs && one_in(8))))
-      draw_damage(*this, !given_.byzantine.empty() || options.may_change);
+    if (has_lies_of_its_own || !(profile == damage || profile == disk || (has_faults && repairs && one_in(8))))
+      return finish();
+    draw_donors(*this, !given_.byzantine.empty() || options.may_change);
+    if (profile == disk) draw_file_faults(*this);
+    else draw_damage(*this);
     return finish();
   }
 

@@ -22,10 +22,25 @@ namespace breakwater::scenario {
 //   One mixed seed in 47 does this too, and one in three does it with few frames.
 // - damage: like mixed, but any number of stores are damaged, and liars serve false parts. One mixed seed in eight does
 //   this too.
-enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent, hostile, damage };
-inline constexpr std::array<std::string_view, 11> kProfileNames = {  // in the same order
-    "mixed",    "calm",    "brutal",       "colluders", "twins", "changes",
-    "reconfig", "retries", "intermittent", "hostile",   "damage"};
+// - disk: like mixed, but on the store that we ship, in files. Any bytes of any number of stores are damaged, the power
+//   fails in any write, and liars serve false parts.
+enum class Profile {
+  mixed,
+  calm,
+  brutal,
+  colluders,
+  twins,
+  changes,
+  reconfig,
+  retries,
+  intermittent,
+  hostile,
+  damage,
+  disk
+};
+inline constexpr std::array<std::string_view, 12> kProfileNames = {  // in the same order
+    "mixed",    "calm",    "brutal",       "colluders", "twins",  "changes",
+    "reconfig", "retries", "intermittent", "hostile",   "damage", "disk"};
 
 // The sizes that seeds give a group of this engine, ascending. The first is the default.
 std::vector<std::uint32_t> group_sizes(std::string_view engine);

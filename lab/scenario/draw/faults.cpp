@@ -126,7 +126,7 @@ void draw_hostility(Draft& draft, bool floods) {
   draft.add(random.below(kFaultPhaseMs), step, fault::StepClocks{0}, 100, 5000);
 }
 
-void draw_damage(Draft& draft, bool keeps_strategies) {
+void draw_donors(Draft& draft, bool keeps_strategies) {
   sim::ClusterOptions& o = draft.options;
   Random& random = draft.random;
   o.falsifies_chain = true;
@@ -135,7 +135,11 @@ void draw_damage(Draft& draft, bool keeps_strategies) {
     if (!keeps_strategies && lab_of(o.engine).find_strategy("bad-transfer") != nullptr && random.percent(50))
       strategy = "bad-transfer";
   }
+}
 
+void draw_damage(Draft& draft) {
+  const sim::ClusterOptions& o = draft.options;
+  Random& random = draft.random;
   const std::vector<Step> others = draft.faults;
   for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
     std::uint64_t ms = random.below(kFaultPhaseMs);

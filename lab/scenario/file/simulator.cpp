@@ -34,6 +34,7 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   number("max_lag", o.max_lag, 1, kMaxSlots);
   number("weakened_quorum", o.weakened_quorum, 2, o.replicas);
   number("reconfiguration_schedule", o.reconfiguration_schedule, 0, UINT32_MAX);
+  number("log_blocks", o.log_blocks, 4, 1024);
   flag("any_first_leader", o.any_first_leader);
   flag("late_clients", o.late_clients);
   flag("lies_end", o.lies_end);
@@ -42,6 +43,7 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   flag("hands_over", o.hands_over);
   flag("whole_rounds", o.whole_rounds);
   flag("real_crypto", o.real_crypto);
+  flag("real_stores", o.real_stores);
   flag("checks_all_invariants", o.checks_all_invariants);
   flag("may_change", o.may_change);
   flag("falsifies_chain", o.falsifies_chain);

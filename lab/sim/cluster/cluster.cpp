@@ -1,6 +1,8 @@
 #include "lab/sim/cluster/cluster.hpp"
 #include <fmt/format.h>
 
+#include "lab/sim/cluster/host/repair_watch.hpp"
+
 namespace breakwater::sim {
 
 Cluster::Cluster(ClusterOptions options) : context_(std::move(options)) {
@@ -13,6 +15,7 @@ Cluster::Cluster(ClusterOptions options) : context_(std::move(options)) {
 
 void Cluster::tick() {
   for (Host& host : hosts_) {
+    if (host.is_running() && host.is_repairing()) host.watch_repair();
     if (!host.is_running() || host.is_repairing()) continue;
     if (host.condition().was_rolled_back && host.status().old_copy) continue;  // rightly; it stops at its next tick
     context_.tell(host.id(), &Observer::ticked, host.replica());
@@ -38,6 +41,8 @@ void Cluster::check_twin_reports() {
     context_.report({"no-false-twins", fmt::format("{} replicas report two processes of replica {}", count, id.value)});
   }
 }
+
+bool Cluster::survives_damage() const { return sim::survives_damage(hosts_, group_.history(), options()); }
 
 void Cluster::run_for(std::uint64_t ms) { context_.scheduler.run_for(ms); }
 

@@ -40,6 +40,8 @@ class Cluster {
   void observe_steps(MakeStepObserver make);
   // Checks the invariants of the correct replicas, up or down (invariants.cpp). The result is empty if they all hold.
   std::string violation() const;
+  // Whether progress can still be expected, after the damage to real stores.
+  bool survives_damage() const;
   // The first violation that the hosts and clients have found while they ran: of the rules for budgets and twins.
   const std::optional<Violation>& reported_violation() const { return context_.reported_violation; }
 

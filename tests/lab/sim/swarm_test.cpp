@@ -65,6 +65,7 @@ BOOST_AUTO_TEST_CASE(every_seed_is_safe_and_then_live) {
   for (const fault::Fault& kind : fault::all_kinds()) {
     const std::string name(fault::kind_of(kind).counter);
     if (name.empty() || std::holds_alternative<fault::RollBack>(kind)) continue;  // that is only for Raft
+    if (fault::kind_of(kind).needs_files) continue;                               // see real_stores_keep_their_promises
     BOOST_TEST(sums.faults[name] > 0u, name << " never took effect");
   }
   for (const char* name : {"message-lost", "message-repeated", "long-delay", "quorum-delayed", "message-clogged"}) {
@@ -102,6 +103,21 @@ BOOST_AUTO_TEST_CASE(damaged_stores_are_repaired) {
                  "--replicas mixed --profile damage", sums);
   }
   BOOST_TEST(sums.faults["store-repaired"] > 0u);
+}
+
+BOOST_AUTO_TEST_CASE(real_stores_keep_their_promises) {
+  Sums sums;
+  for (std::uint64_t seed = 1; seed <= testing::by_tier(12, 60); ++seed) {
+    scenario::DrawOptions options = mixed(scenario::Profile::disk);
+    options.engine = seed % 4 == 0 ? "pbft" : "raft";
+    const scenario::Scenario plan = scenario::draw_scenario(seed, options);
+    expect_clean(seed, plan, "--replicas mixed --profile disk --engine " + options.engine, sums);
+    if (seed == 1)
+      BOOST_TEST(scenario::run_under_oracles(plan).trace_hash == scenario::run_under_oracles(plan).trace_hash);
+  }
+  for (const char* name : {"damage-files", "power-cut", "no-room", "scrub", "rebuilt", "rebuilt-from-memory",
+                           "rebuilt-in-place", "store-refused", "store-repaired"})
+    BOOST_TEST(sums.faults[name] > 0u, name << " never happened");
 }
 
 BOOST_AUTO_TEST_CASE(liars_come_and_go) {

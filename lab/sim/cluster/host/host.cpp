@@ -6,10 +6,12 @@
 
 #include "booking/booking_machine.hpp"
 #include "lab/injection/faulty_node.hpp"
+#include "lab/sim/cluster/host/repair_watch.hpp"
+#include "lab/sim/disk/real_store.hpp"
 #include "lab/sim/network/transports.hpp"
+#include "node/found_damage.hpp"
 #include "node/node.hpp"
 #include "replica/repair/rebuild.hpp"
-#include "replica/replica.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/content_check.hpp"
 
@@ -19,7 +21,11 @@ namespace breakwater::sim {
 class Host::Reporter final : public ReplicaObserver {
  public:
   explicit Reporter(const Host& host) : host_(host) {}
+  std::optional<RepairWatch> repair;  // if the process repairs its store
 
+  void on_arrival(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) override {
+    if (repair && !refusal && message.kind() == MessageKind::catch_up_response) repair->heard(from, context_.now_ms());
+  }
   void on_replay(const Committed& slot, const Answers& answers) override {
     context_.tell(host_.id(), &Observer::replayed, slot, answers);
   }
@@ -112,6 +118,7 @@ struct Host::Process {
   Reporter reporter;
   std::unique_ptr<ReplicaObserver> step_observer;
   std::unique_ptr<StateMachine> machine;
+  std::optional<HostDisk> disk;
   std::optional<Store> store;
   std::optional<ProcessHost> host;
   std::unique_ptr<Reconfigurator> reconfigurator;
@@ -142,10 +149,7 @@ Host::Host(ReplicaId id, Context& context, Group& group, Network& network)
       }) {
   faults_->time_ms = [this] { return context_.now_ms(); };
   condition_.true_time_us = [this] { return kEpochUs + 1000 * context_.now_ms(); };
-  faulty_disk_.on_sync = [this](std::chrono::nanoseconds time) {
-    spend(time);
-    process_->metrics.synced(time);
-  };
+  if (context.options.real_stores && !is_byzantine()) real_store_ = std::make_unique<RealStore>(context, id, *disk_);
   network.attach(endpoint_);
 }
 
@@ -192,7 +196,7 @@ std::shared_ptr<const Bytes> Host::outgoing(std::shared_ptr<const Bytes> frame) 
 // --- starting
 
 bool Host::start() {
-  condition_.is_dying = false;
+  condition_.is_dying = may_start_later_ = false;
   condition_.sends_left.reset();
   condition_.commits_left.reset();
 
@@ -202,6 +206,10 @@ bool Host::start() {
     context_.note("  " + started.error());
     refusal_ = started.error();
     process_ = nullptr;
+    if (real_store_ != nullptr) {
+      may_start_later_ |= real_store_->is_without_power();
+      real_store_->close(true);
+    }
     return false;
   }
 
@@ -223,8 +231,8 @@ std::expected<void, std::string> Host::start_process() {
 
   const auto make = context_.options.own_service.make;
   p.machine = make != nullptr ? make() : std::make_unique<booking::BookingMachine>();
-  if (auto whole = check_and_rebuild(); !whole) return whole;
-  const std::expected<Store, StoreError> store = Store::open(faulty_disk_, group_.identity_of(id()));
+  if (auto opened = open_disk(); !opened) return opened;
+  const std::expected<Store, StoreError> store = Store::open(*p.disk, group_.identity_of(id()));
   if (!store) return std::unexpected(store.error().message);
   p.store.emplace(*store);
 
@@ -238,9 +246,8 @@ std::expected<void, std::string> Host::start_process() {
                                            known_);
   if (!recovered) return std::unexpected(recovered.error().message);
   p.reconfigurator = std::move(*recovered);
-  if (const Replica* const whole = p.reconfigurator->replica()) {
-    if (auto admitted = p.host->admit(whole->group()); !admitted) return admitted;
-  }
+  if (p.reconfigurator->replica() == nullptr) p.reporter.repair.emplace(*p.store);
+  else if (auto admitted = p.host->admit(replica().group()); !admitted) return admitted;
   p.host->transport().listen();
 
   p.parts.emplace(
@@ -249,6 +256,30 @@ std::expected<void, std::string> Host::start_process() {
   p.node->on_throttle([this](const Principal& sender) { check_throttled(sender.is_replica, sender.id); });
   p.host->plugin()->attach(*p.node, *p.parts);
   if (link_faults_) static_cast<Plugin&>(*p.host->plugin()).links().set(*link_faults_);
+  return {};
+}
+
+std::expected<void, std::string> Host::open_disk() {
+  if (real_store_ == nullptr) {
+    if (auto whole = check_and_rebuild(); !whole) return whole;
+  } else if (const auto start = real_store_->open(group_.identity_of(id())); start != RealStore::Start::opened) {
+    if (start == RealStore::Start::lost) condition_.is_lost = condition_.was_refused = true;
+    may_start_later_ = start == RealStore::Start::postponed;
+    return std::unexpected(name() + " does not start");
+  }
+
+  Disk& inner = real_store_ == nullptr ? static_cast<Disk&>(*disk_) : real_store_->disk();
+  HostDisk& disk = process_->disk.emplace(context_, endpoint_, condition_, inner);
+  disk.on_sync = [this](std::chrono::nanoseconds time) {
+    spend(time);
+    process_->metrics.synced(time);
+  };
+  if (real_store_ == nullptr) return {};
+  disk.write_files = [this](std::span<const Record> records) {
+    auto done = real_store_->commit(records);
+    condition_.is_dying |= real_store_->is_without_power();
+    return done;
+  };
   return {};
 }
 
@@ -262,6 +293,27 @@ std::expected<void, std::string> Host::check_and_rebuild() {
   context_.note(fmt::format("  {} rebuilds its store: {}", index(), std::get<Repairable>(verdict).describe()));
   *disk_ = fresh;
   return {};
+}
+
+bool Host::scrub() {
+  const std::optional<StoreDamage> damage = real_store_->scrub();
+  if (damage) restart_for_repair(*damage);
+  return damage.has_value();
+}
+
+void Host::restart_for_repair(const StoreDamage& damage) {
+  const WorkMeter::Exemption exemption;
+  real_store_->keep_for_repair(abandon_store(real_store_->disk(), reconfigurator(), damage));
+  crash();
+  context_.scheduler.after(kTickMs, [this] { revive(); });
+}
+
+void Host::watch_repair() {
+  const bool is_slowed = condition_.sync_ms > 0 || participant().is_paused() || is_byzantine();
+  const Quorums quorums = reconfigurator().chain().latest().configuration.quorums();
+  if (!is_slowed && process_->reporter.repair->has_waited_too_long(quorums, context_.now_ms()))
+    context_.report(
+        {"bounded-repair", name() + " has a whole state and hears a quorum, but still waits for old slots"});
 }
 
 // Notes that the replica starts, or that its configuration or its role changes.
@@ -301,7 +353,7 @@ void Host::report_start() {
 void Host::revive() {
   if (is_up() && process_->is_stopping) crash();
   if (is_up() || is_free() || start()) return;
-  if (!condition_.is_disk_full) stop(refusal_);
+  if (!condition_.is_disk_full && !condition_.is_lost && !may_start_later_) stop(refusal_);
 }
 
 bool Host::try_restart() {
@@ -312,6 +364,7 @@ bool Host::try_restart() {
 
 void Host::wipe_disk() {
   disk_->wipe();
+  if (real_store_ != nullptr) real_store_->wipe();
   condition_.is_disk_full = false;
 }
 
@@ -405,10 +458,11 @@ bool Host::ask(const std::function<void(Reconfigurator&)>& work) {
 // --- ending
 
 void Host::on_end(const NodeEnd& end) {
-  if (end.cause == NodeEnd::Cause::stopped) return crash();
+  if (end.cause == NodeEnd::Cause::stopped) return end_process(true);
+  if (end.cause == NodeEnd::Cause::damaged && real_store_ != nullptr) return restart_for_repair({end.message});
   if (end.cause == NodeEnd::Cause::repaired) {
     context_.count("store-repaired");
-    crash();
+    end_process(true);
     return context_.scheduler.after(kTickMs, [this] { revive(); });
   }
   if (end.cause == NodeEnd::Cause::old_copy) {
@@ -418,10 +472,11 @@ void Host::on_end(const NodeEnd& end) {
   stop(end.message);
 }
 
-void Host::crash() {
+void Host::end_process(bool is_clean) {
   context_.note(fmt::format("crash {}", index()));
   is_up_ = false;
   process_ = nullptr;
+  if (real_store_ != nullptr) real_store_->close(is_clean);
   faults_->leadership = [] { return adversary::Leadership{}; };
   reset_clock();
 }
@@ -429,7 +484,7 @@ void Host::crash() {
 // Lets a leader begin to hand over, and crashes it a moment later: on a slow network, in the middle of the hand-over.
 void Host::hand_over_and_crash() {
   constexpr std::uint64_t kHandOverMs = 130;
-  if (!is_leading(status().role)) return crash();
+  if (!is_leading(status().role)) return end_process(true);
   process_->is_stopping = true;
   ++context_.counts["leader-stopped"];
   wake();
@@ -450,6 +505,8 @@ void Host::stop(const std::string& why) {
 
 void Host::end_faults() {
   condition_.end_faults();
+  if (real_store_ != nullptr) real_store_->end_faults();
+  if (is_up() && condition_.is_dying && real_store_ != nullptr) crash();
   resume();
   revive();
 }
@@ -477,7 +534,7 @@ const PhaseTotals& Host::phase_totals() const { return process_->node->phase_tot
 
 std::vector<Conviction> Host::convictions() const {
   std::vector<Conviction> out;
-  const auto scanned = store().scan(Table::evidence, {}, [&](ByteView, ByteView value) {
+  const auto scanned = Store::open_any(*disk_).value().scan(Table::evidence, {}, [&](ByteView, ByteView value) {
     const std::optional<EvidenceSummary> evidence = audit::read_evidence(value);
     BW_ASSERT(evidence);
     const auto& checker = group_.engine_named(evidence->first.statement.cluster).checker;

@@ -14,9 +14,12 @@
 namespace breakwater {
 class Node;
 struct NodeEnd;
+struct StoreDamage;
 }  // namespace breakwater
 
 namespace breakwater::sim {
+
+class RealStore;
 
 class Host final : public Party, private Environment {
  public:
@@ -28,12 +31,17 @@ class Host final : public Party, private Environment {
 
   bool start();   // returns false if the replica does not trust its store
   void revive();  // starts it if it is down, unless is_free()
-  void crash();
+  void crash() { end_process(false); }
+  void end_process(bool is_clean);  // a clean end lets a real store flush its log
   void hand_over_and_crash();  // a leader first runs on for a moment. The caller guarantees that the process is up.
   bool try_restart();          // like start(), with a line in the trace. The caller guarantees that it is down.
   void restart() { BW_ASSERT(try_restart()); }
   void wipe_disk();
-  // What each start does first, as a process does (store/wal/store_guard.hpp). The caller guarantees that it is down.
+  // Makes a pass over the real store of a process that is up. If it finds damage, the process ends and starts again.
+  bool scrub();
+  void watch_repair();  // at each tick, while is_repairing()
+  // What each start on a map does first, as a process does (replica/repair/store_guard.hpp). The caller guarantees that
+  // it is down.
   std::expected<void, std::string> check_and_rebuild();
   // Starts an unused host as a new member: with an empty store, new keys, and this chain.
   void join(const Chain& chain);
@@ -74,7 +82,8 @@ class Host final : public Party, private Environment {
   bool is_free() const { return is_off_ || condition_.is_lost; }
   // Whether the member with this host's id lies, is vacant, or has lost its store or its keys.
   bool is_faulty(const Member& member) const;
-  MemoryDisk& disk() const { return *disk_; }
+  MemoryDisk& disk() const { return *disk_; }                  // its store; of a real store, a mirror
+  RealStore* real_store() const { return real_store_.get(); }  // null unless the host has one
   FakeSigner& signer() { return signer_; }
   const MemoryKeyRing& key_ring() const { return keys_; }
 
@@ -114,6 +123,8 @@ class Host final : public Party, private Environment {
   void check_throttled(bool is_replica, std::uint32_t sender);
   void on_end(const NodeEnd& end);
   void stop(const std::string& why);
+  std::expected<void, std::string> open_disk();
+  void restart_for_repair(const StoreDamage& damage);
 
   Group& group_;
   Network& network_;
@@ -125,7 +136,8 @@ class Host final : public Party, private Environment {
   Random random_;
   const std::shared_ptr<adversary::ReplicaFaults> faults_ = std::make_shared<adversary::ReplicaFaults>(id());
   std::unique_ptr<MemoryDisk> disk_ = std::make_unique<MemoryDisk>();
-  HostDisk faulty_disk_{context_, endpoint_, condition_, *disk_};
+  std::unique_ptr<RealStore> real_store_;
+  bool may_start_later_ = false;  // the last start has failed for a lack of power or room
   FakeSigner signer_;
   MemoryKeyRing keys_;
   ChainFalsifier falsifier_{context_, group_, endpoint_, keys_};

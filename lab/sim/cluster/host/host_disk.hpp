@@ -15,14 +15,16 @@ struct HostCondition : HostState {
   bool is_dying = false;                 // nothing leaves the process any more, and it crashes after this round
   bool is_lost = false;                  // it stays down because its store is lost or damaged
   bool was_rolled_back = false;
+  bool was_refused = false;                                        // damage to its files has cost it a store
   std::uint32_t latest_protocol_version = kLatestProtocolVersion;  // of the installed program
 };
 
 // Its transactions take time, and reach the oracles. Those of a process that is dying are discarded.
 class HostDisk final : public FaultyDisk {
  public:
-  HostDisk(Context& context, const HostEndpoint& host, HostCondition& condition, MemoryDisk& disk)
+  HostDisk(Context& context, const HostEndpoint& host, HostCondition& condition, Disk& disk)
       : FaultyDisk(disk, condition), context_(context), host_(host), condition_(condition) {}
+  std::function<std::expected<void, StoreError>(std::span<const Record>)> write_files;  // if set, it writes to `disk`
   std::function<void(std::chrono::nanoseconds)> on_sync;  // called with the time that each transaction takes
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override {
@@ -42,7 +44,7 @@ class HostDisk final : public FaultyDisk {
     condition_.is_dying = failure != CommitFailure::disk_full;
   }
   std::expected<void, StoreError> write(std::span<const Record> records) override {
-    auto done = FaultyDisk::write(records);
+    auto done = write_files ? write_files(records) : FaultyDisk::write(records);
     if (done) report_writes(records);
     if (done && context_.hooks.on_commit) context_.hooks.on_commit(host_.index, records);
     return done;
