@@ -40,7 +40,7 @@ class Auditor {
         recomputation_(group, readable(stores),
                        {violations_, states_, report_.uncertainties,
                         [this](ReplicaId id) -> Findings& { return summaries_[id].findings; }}) {
-    report_.uncertainties = unread;
+    for (const std::string& line : unread) add_uncertainty({.kind = Kind::unreadable_data, .detail = line});
     if (group.chain() != nullptr) report_.chain = *group.chain();
     const FirstState first = group.first_state();
     report_.slots = first.slot.value;
@@ -76,6 +76,8 @@ class Auditor {
   }
 
  private:
+  using Kind = Uncertainty::Kind;
+
   struct StoreSummary {
     Findings findings;
     bool has_problems = false;  // in its file; the caller reports them
@@ -97,10 +99,7 @@ class Auditor {
     bool is_former = false;
   };
 
-  template <class... Values>
-  void add_uncertainty(fmt::format_string<Values...> text, Values&&... values) {
-    report_.uncertainties.push_back(fmt::format(text, std::forward<Values>(values)...));
-  }
+  void add_uncertainty(Uncertainty uncertainty) { report_.uncertainties.push_back(std::move(uncertainty)); }
 
   void list_members() {
     for (const ReplicaId id : group_.members()) {
@@ -199,8 +198,7 @@ class Auditor {
                                 ? decision.from_non_members.count(digest) == decision.from_non_members.size()
                                 : decision.stores.contains(digest);
         if (agrees || !disputed_.insert(store).second) continue;
-        add_uncertainty("{} differs from another store in the unsigned slot {}; its replica was not a member then",
-                        store->where(), sequence.value);
+        add_uncertainty({.kind = Kind::non_member_differs, .slot = sequence, .detail = store->where()});
       }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
     }
@@ -327,7 +325,7 @@ class Auditor {
       if (is_of_convicted(source)) continue;
       const auto installed = source.summary->findings.check(installed_states(*source.store));
       if (installed && *installed != source.summary->installed_before) {
-        add_uncertainty("replica {} fetched a state during the audit; audit again", source.replica.value);
+        add_uncertainty({Kind::fetched_during_audit, source.replica});
       }
       source.summary->installed = installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
@@ -374,8 +372,7 @@ class Auditor {
     if (faulty.size() <= tolerated) return;
     const auto [slot, id] = std::ranges::min(faulty);
     report_.states_differ_at = slot;
-    add_uncertainty("replica {} found that its state after slot {} differed from that of another replica", id.value,
-                    slot.value);
+    add_uncertainty({Kind::reported_mismatch, id, slot});
   }
 
   void note_state(SequenceNumber n, const Digest& root, const Source& source) {
@@ -406,10 +403,9 @@ class Auditor {
     if (last < report_.to) {
       report_.from = std::max(report_.from, last.next());
     } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
-      add_uncertainty(
-          "replica {} replaced a state that no replay confirms; audit again when every replica has executed "
-          "a slot after {}",
-          source.replica.value, std::max(last.value, report_.slots));
+      add_uncertainty({.kind = Kind::unconfirmed_state,
+                       .replica = source.replica,
+                       .awaited = std::max(last, SequenceNumber(report_.slots))});
     }
   }
 
@@ -524,15 +520,10 @@ class Auditor {
   void add_lack_of_recomputation() {
     const auto later = std::ranges::upper_bound(report_.recomputed, report_.to, {}, &RecomputedSlots::after);
     if (later != report_.recomputed.end()) {
-      add_uncertainty(
-          "the slots up to {} cannot be executed again, so their results are not checked; audit again when every "
-          "replica has executed slot {}",
-          report_.to.value, later->after.value);
+      add_uncertainty({.kind = Kind::behind_recomputation, .slot = report_.to, .awaited = later->after});
     } else {
-      add_uncertainty(
-          "the slots up to {} cannot be executed again, so their results are not checked: the archives lead there "
-          "neither from the first slot, nor from a checkpoint that {}; audit again after the next checkpoint",
-          report_.to.value, group_.latest().signatures ? "a quorum has signed" : "is equal in all stores");
+      const Kind kind = group_.latest().signatures ? Kind::no_certified_checkpoint : Kind::no_equal_checkpoint;
+      add_uncertainty({.kind = kind, .slot = report_.to});
     }
   }
 
@@ -547,20 +538,19 @@ class Auditor {
     report_.call_violations = std::move(violations_.calls);
     // The audit needs the decisions of every member that may be honest.
     for (const ReplicaId member : group_.members()) {
-      const std::string name = fmt::format("replica {}", member.value);
       if (report_.accused.contains(member)) continue;
       if (report_.missing.contains(member)) {
-        add_uncertainty("{} has no store here, so what it decided is not known", name);
+        add_uncertainty({Kind::store_missing, member});
       } else if (stores_.at(member).store == nullptr) {
-        add_uncertainty("the store of {} cannot be read, so what it decided is not known", name);
+        add_uncertainty({Kind::store_unreadable, member});
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
-        add_uncertainty("the store of {} is damaged or was altered", name);
+        add_uncertainty({Kind::store_damaged, member});
       }
     }
     for (const LaggingStore& store : report_.lagging_stores) {
       // A lagging store matters only if its replica voted on a slot that no store here holds.
       if (report_.accused.contains(store.replica) || store.voted.value <= report_.slots) continue;
-      add_uncertainty("replica {} voted on a slot that no store here holds", store.replica.value);
+      add_uncertainty({Kind::vote_without_slot, store.replica});
     }
     find_range();
     if (recomputation_.has_reached_end()) report_.to = std::min(report_.to, report_.recomputed.back().to);
@@ -568,31 +558,21 @@ class Auditor {
     exclude_coverage_gaps();
     const bool has_no_common_slot = report_.slots > group_.periods().front().base().value &&
                                     report_.to < report_.from && !(stores_overlap && has_just_begun());
-    if (has_no_common_slot) {
-      add_uncertainty(
-          "these stores have no slot in common that can be compared; audit again when every replica has "
-          "executed slot {}",
-          report_.from.value);
-    }
+    if (has_no_common_slot) add_uncertainty({.kind = Kind::no_common_slot, .awaited = report_.from});
     const bool is_recomputed = exclude_slots_not_recomputed();
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
     report_.sales_are_known = is_one_history() && is_recomputed;
     if (!is_recomputed && !has_no_common_slot) add_lack_of_recomputation();
-    if (exceeds_fault_bound_) {
-      add_uncertainty("more replicas are convicted than the group can tolerate");
-    }
+    if (exceeds_fault_bound_) add_uncertainty({Kind::too_many_convicted});
     if (states_.differ_at()) {
       report_.states_differ_at = states_.differ_at();
-      add_uncertainty("the stores hold different states of one checkpoint: see {}", states_.differing_stores());
+      add_uncertainty(
+          {.kind = Kind::states_differ, .slot = *states_.differ_at(), .detail = states_.differing_stores()});
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
     // A backup accepts a request without checking its signature if the client vouched for it. No store records that.
     const bool has_unsigned = report_.signatures.requests_forged != 0;
-    if (has_unsigned) {
-      add_uncertainty(
-          "a decided request has no valid signature: either a lying primary accepted it from its client, or "
-          "a quorum lied; 'breakwater log --json' marks its slot as forged");
-    }
+    if (has_unsigned) add_uncertainty({Kind::forged_request});
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || !report_.call_violations.empty() ||
         (has_unsigned && exceeds_fault_bound_) || states_violate) {
       report_.verdict = Verdict::violated;

@@ -5,6 +5,7 @@
 #include "audit/history.hpp"
 #include "audit/recomputation.hpp"
 #include "audit/signatures.hpp"
+#include "audit/uncertainty.hpp"
 #include "replica/state_mismatches.hpp"
 
 namespace breakwater::audit {
@@ -72,7 +73,7 @@ enum class Accountability {
 
 struct Report {
   Verdict verdict = Verdict::safe;
-  std::vector<std::string> uncertainties;    // why the verdict is not "safe"; empty unless indeterminate
+  std::vector<Uncertainty> uncertainties;    // why the verdict is not "safe"; empty unless indeterminate
   std::uint64_t slots = 0;                   // the last slot of the longest history in a member's store
   SequenceNumber compared_from{1};           // every slot from here on was compared in all stores that have it
   SequenceNumber from{1};                    // the verdict's first slot: later, if the recomputed slots begin later

@@ -173,8 +173,7 @@ void add_known_liars(Report& report, const std::set<ReplicaId>& liars) {
   const FaultMargin margin = fault_margin(latest.quorums(), latest.descriptor().signs, report.liars.size());
   if (report.violated() || !margin.is_compromised) return;
   report.verdict = Verdict::indeterminate;
-  report.uncertainties.emplace_back(
-      "more replicas are known to lie than the group can tolerate, and no store shows what they told clients");
+  report.uncertainties.push_back({Uncertainty::Kind::too_many_known_liars});
 }
 
 }  // namespace breakwater::audit

@@ -125,8 +125,7 @@ Recomputation::ReplayPtr Recomputation::from_checkpoint(ReplicaId holder, Sequen
       return nullptr;
     case Replay::Loaded::contradictory: break;
   }
-  out_.uncertainties.push_back(fmt::format(
-      "the group's state after checkpoint {} contradicts itself, so no replica can start from it", n.value));
+  out_.uncertainties.push_back({.kind = Uncertainty::Kind::contradictory_state, .slot = n});
   for (const auto& [id, other] : members_) unusable_.emplace(id, n);
   return nullptr;
 }
@@ -171,10 +170,7 @@ void Recomputation::execute_again(Replay& first_run, const History& history) {
 
   advance(*second_run, history);
   if (second_run->replay().last() != last || second_run->replay().root() == first_run.root()) return;
-  out_.uncertainties.push_back(fmt::format(
-      "the service is not deterministic: two executions of the slots up to {} led to different states, so the "
-      "replicas' states may differ too; 'sim' helps to find the cause",
-      last.value));
+  out_.uncertainties.push_back({.kind = Uncertainty::Kind::not_deterministic, .slot = last});
 }
 
 }  // namespace breakwater::audit

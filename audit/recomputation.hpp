@@ -7,6 +7,7 @@
 #include "audit/checked_replay.hpp"
 #include "audit/state_comparator.hpp"
 #include "audit/trusted_root.hpp"
+#include "audit/uncertainty.hpp"
 
 namespace breakwater::audit {
 
@@ -26,7 +27,7 @@ class Recomputation {
   struct Outputs {
     Violations& violations;
     StateComparator& states;                        // gets the roots that finish() computes
-    std::vector<std::string>& uncertainties;        // one line each
+    std::vector<Uncertainty>& uncertainties;        // gets what keeps a recomputed state from being trusted
     std::function<Findings&(ReplicaId)> damage_in;  // a member's store
   };
   Recomputation(const AuditedGroup& group, MemberStores members, Outputs outputs);

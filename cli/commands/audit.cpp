@@ -136,7 +136,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
 
   return {
       {"verdict", verdict_name(report)},
-      {"uncertainties", report.uncertainties},
+      {"uncertainties", describe_each(report.uncertainties)},
       {"configuration", latest.number},
       {"engine", latest.engine},
       {"survives", latest.descriptor().survives(latest.quorums())},
@@ -290,7 +290,7 @@ void add_verdict(Lines& text, const audit::Report& report) {
     case audit::Verdict::indeterminate: text.add("CANNOT TELL: no contradiction in {}, but", scope); break;
   }
 
-  for (const std::string& reason : report.uncertainties) text.add("  {}", printable(reason));
+  for (const std::string& reason : describe_each(report.uncertainties)) text.add("  {}", printable(reason));
   if (!report.violated()) add_not_covered(text, report);
   for (const audit::LaggingStore& store : report.lagging_stores) {
     text.add("  the store of replica {} ends at slot {}{}", store.replica.value, store.end.value,

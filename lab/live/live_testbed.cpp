@@ -182,7 +182,7 @@ audit::Report LiveTestbed::audit() {
   if (!group_.owns_processes() && !cluster.has_all_stores()) {
     audit::Report report;
     report.verdict = audit::Verdict::indeterminate;
-    report.uncertainties = {"the stores are on other hosts"};
+    report.uncertainties.push_back({audit::Uncertainty::Kind::stores_elsewhere});
     report.accused = ask_group(cluster, std::chrono::seconds(5), false).convicted(cluster.config);
     return report;
   }

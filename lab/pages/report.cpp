@@ -56,7 +56,7 @@ ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
           {"live", verdict.live},
           {"why_not_live", verdict.why_not_live},
           {"ended_at_violation", verdict.ended_at_violation()},
-          {"unchecked", verdict.audit.uncertainties},
+          {"unchecked", describe_each(verdict.audit.uncertainties)},
           {"convicted", events::numbers_of(verdict.convicted)},
           {"violation", verdict.violation ? verdict.violation->property + ": " + verdict.violation->detail : ""},
           {"stalled_at", verdict.stalled_at ? ReportJson(verdict.stalled_at->value) : ReportJson()},

@@ -15,7 +15,7 @@ const char* const kEngines[] = {"pbft", "raft"};
 // Everything that keeps a report from being a clean "safe".
 std::string objections(const Report& report) {
   std::string all = report.violated() ? "violated; " : "";
-  for (const std::string& uncertainty : report.uncertainties) all += uncertainty + "; ";
+  for (const Uncertainty& uncertainty : report.uncertainties) all += describe(uncertainty) + "; ";
   for (const Damage& damage : report.damage) all += damage.what + "; ";
   return all;
 }
@@ -332,7 +332,7 @@ BOOST_AUTO_TEST_CASE(a_request_is_checked_under_the_key_that_it_names) {
                               {KeyVersion(1), SigningKey::from_seed(seed_of(9, 2)).public_key()}));
     const Report report = group.run_audit();
     BOOST_TEST(report.signatures.requests_forged == (is_forged ? 1u : 0u));
-    if (is_forged) BOOST_TEST(objections(report).starts_with("a decided request has no valid signature"));
+    if (is_forged) BOOST_TEST(report.uncertainties.at(0).kind == Uncertainty::Kind::forged_request);
     else BOOST_TEST(objections(report) == "");
     BOOST_TEST(report.signatures.requests_checked == 5u);
   }

@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(an_unreadable_former_store_makes_the_verdict_indeterminate)
   const AuditRig present;
   const Report report = present.audit_all(present.audited_stores(), [](auto, auto) {}, {}, {"run as root"});
   BOOST_TEST(report.verdict == Verdict::indeterminate);
-  BOOST_TEST(report.uncertainties == std::vector<std::string>{"run as root"});
+  BOOST_TEST(describe_each(report.uncertainties) == std::vector<std::string>{"run as root"});
 }
 
 // Replicas signed for slots that none of their present stores has.

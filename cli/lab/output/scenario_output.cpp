@@ -89,7 +89,7 @@ std::string what_the_audit_excludes(const audit::Report& report) {
 }
 
 void add_safety(Lines& text, const scenario::Verdict& verdict) {
-  const std::vector<std::string>& unchecked = verdict.audit.uncertainties;
+  const std::vector<std::string> unchecked = describe_each(verdict.audit.uncertainties);
   if (!verdict.safe) text.add("NOT SAFE{}", verdict.audit.violated() ? ": the audit finds a violation" : "");
   else if (unchecked.empty()) text.add("safe: the audit finds {}", what_the_audit_excludes(verdict.audit));
   else text.add("safe as far as the audit could check: {}", fmt::join(unchecked, "; "));
@@ -165,7 +165,7 @@ Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::strin
                {"steps", Json::array()},
                {"hostile_frames", verdict.hostile_frames},
                {"audit", verdict_name(verdict.audit)},
-               {"unchecked", verdict.audit.uncertainties},
+               {"unchecked", describe_each(verdict.audit.uncertainties)},
                {"conflicts", conflicts},
                {"double_sold", sales_json(verdict.audit.double_sold)},
                {"told_twice", told_twice},

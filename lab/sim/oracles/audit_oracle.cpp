@@ -71,13 +71,13 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
 
 // For a group that has changed, checks only the audit of the unaltered stores.
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
+  using Kind = audit::Uncertainty::Kind;
   audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
   // A Byzantine primary and a lying client together can get a bad signature decided.
   const bool may_have_colluded =
       world_.faults().counts().contains("lying-client") && !world_.options().byzantine.empty();
-  if (may_have_colluded)
-    std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("no valid signature"); });
+  if (may_have_colluded) std::erase(report.uncertainties, audit::Uncertainty{Kind::forged_request});
   else if (problem.empty() && report.signatures.requests_forged != 0 && !may_be_unsafe_)
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
@@ -89,20 +89,20 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   // With short archives, a newcomer may have begun from the last checkpoint, and have stored no decision since.
   const bool has_begun_at_end = world_.options().archive_retention && report.from > report.to;
   if (byzantine_is_behind || has_begun_at_end) {
-    std::erase_if(report.uncertainties, [](const std::string& uncertainty) {
-      return uncertainty.contains("audit again when every replica has executed slot");
+    std::erase_if(report.uncertainties, [](const audit::Uncertainty& doubt) {
+      return doubt.kind == Kind::no_common_slot || doubt.kind == Kind::behind_recomputation;
     });
   }
   // It may also tell its peers of a false state. With a service of one's own, the audit cannot tell that it lies.
   if (!report.knows_service && !world_.options().byzantine.empty())
-    std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("found that its state"); });
+    std::erase_if(report.uncertainties,
+                  [](const audit::Uncertainty& doubt) { return doubt.kind == Kind::reported_mismatch; });
   for (const audit::Damage& damage : report.damage) {  // a silent liar's store waits for its repair for ever
-    const std::uint32_t id = damage.replica.value;
-    if (world_.host(id).has_losses())
-      std::erase(report.uncertainties, fmt::format("the store of replica {} is damaged or was altered", id));
+    if (world_.host(damage.replica.value).has_losses())
+      std::erase(report.uncertainties, audit::Uncertainty{Kind::store_damaged, damage.replica});
   }
   if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
-    problem = "the audit is uncertain about a sound group: " + report.uncertainties.front();
+    problem = "the audit is uncertain about a sound group: " + describe(report.uncertainties.front());
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 

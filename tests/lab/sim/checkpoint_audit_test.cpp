@@ -16,7 +16,9 @@ namespace breakwater::sim::checkpoint_audit_test {
 namespace {
 
 using namespace booking;
+using audit::Uncertainty;
 using audit::Verdict;
+using Kind = Uncertainty::Kind;
 using Disks = std::map<ReplicaId, MemoryDisk>;
 
 const char* const kEngines[] = {"pbft", "raft"};
@@ -66,12 +68,22 @@ audit::Report audit_of(const Cluster& world, Disks disks) {
 
 // Everything that keeps a report from being "safe".
 std::string objections(const audit::Report& report) {
-  std::vector<std::string> all = report.uncertainties;
+  std::vector<std::string> all = describe_each(report.uncertainties);
   for (const audit::DoubleSale& sale : report.double_sold)
     all.push_back(fmt::format("{}/{}: {}", sale.suite.voyage, sale.suite.suite, fmt::join(sale.bookings, " ")));
   for (const audit::CallViolation& call : report.call_violations) all.push_back(call.what);
   if (all.empty() && report.violated()) all.emplace_back("violated");
   return fmt::format("{}", fmt::join(all, "; "));
+}
+
+bool has_uncertainty(const audit::Report& report, Kind kind) {
+  return std::ranges::contains(report.uncertainties, kind, &Uncertainty::kind);
+}
+
+// Whether the uncertainty ends once the replicas that lag have caught up.
+bool awaits_slot(const Uncertainty& doubt) {
+  return doubt.kind == Kind::no_common_slot || doubt.kind == Kind::unconfirmed_state ||
+         doubt.kind == Kind::behind_recomputation;
 }
 
 struct WithMutant {
@@ -167,14 +179,15 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
           const audit::Report whole = audit_of(world, disks);
           // Under faults, each store's only checkpoint may still wait for its certificate.
           const bool may_lack_certificate = world.options().descriptor().signs && profile != scenario::Profile::calm;
-          std::erase_if(report.uncertainties, [&](const std::string& line) {
-            if (may_lack_certificate && line.contains("audit again after the next checkpoint")) return true;
-            return line.contains("audit again when every replica") || std::ranges::count(whole.uncertainties, line) > 0;
+          std::erase_if(report.uncertainties, [&](const Uncertainty& doubt) {
+            const bool lacks_checkpoint =
+                doubt.kind == Kind::no_certified_checkpoint || doubt.kind == Kind::no_equal_checkpoint;
+            if (may_lack_certificate && lacks_checkpoint) return true;
+            return awaits_slot(doubt) || std::ranges::contains(whole.uncertainties, doubt);
           });
           for (auto& [id, disk] : disks) {  // only this audit reads the leaves, which a fault may have damaged
             if (check_content(disk).value().has_losses)
-              std::erase(report.uncertainties,
-                         fmt::format("the store of replica {} is damaged or was altered", id.value));
+              std::erase(report.uncertainties, Uncertainty{Kind::store_damaged, id});
           }
           BOOST_TEST(objections(report) == "");
         };
@@ -308,7 +321,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_that_nothing_vouches_for_is_not_used) {
     }
     const audit::Report report = audit_of(story.world, disks);
     BOOST_TEST(report.verdict == Verdict::indeterminate);
-    BOOST_TEST(objections(report).contains("cannot be executed again"));
+    BOOST_TEST(has_uncertainty(report, engine == "pbft" ? Kind::no_certified_checkpoint : Kind::no_equal_checkpoint));
     BOOST_TEST(!report.sales_are_known);
   }
 }
@@ -346,7 +359,8 @@ BOOST_AUTO_TEST_CASE(other_leaves_than_those_of_the_root_are_damage) {
     MemoryDisk& altered = disks.at(ReplicaId(0));
     write(altered, {Table::leaves, altered.last_key(Table::leaves)->value(), std::nullopt});
     const audit::Report report = audit_of(story.world, disks);
-    BOOST_TEST(objections(report) == "the store of replica 0 is damaged or was altered");
+    const Uncertainty damaged{Kind::store_damaged, ReplicaId(0)};
+    BOOST_TEST(report.uncertainties == std::vector{damaged});
     BOOST_TEST(report.sales_are_known);  // from the next store
   }
 }
@@ -364,18 +378,19 @@ constexpr OwnService kStampService{[]() -> std::unique_ptr<StateMachine> { retur
 BOOST_AUTO_TEST_CASE(an_own_service_whose_states_differ_before_any_checkpoint_is_not_safe) {
   struct Case {
     int step_in_replicas, step_in_audit;
-    std::string_view objection;
+    std::optional<Kind> uncertainty;
   };
   for (const std::string engine : kEngines) {
-    for (const Case& c : {Case{0, 0, ""}, Case{1, 0, "found that its state"}, Case{0, 1, "not deterministic"}}) {
+    for (const Case& c :
+         {Case{0, 0, std::nullopt}, Case{1, 0, Kind::reported_mismatch}, Case{0, 1, Kind::not_deterministic}}) {
       Story story(engine, kStampService);
       Stamps::step = c.step_in_replicas;
       story.send(1, {to_bytes("stamp")});
       const Disks disks = story.disks();
       Stamps::step = c.step_in_audit;
       const audit::Report report = audit_of(story.world, disks);
-      BOOST_TEST(report.verdict == (c.objection.empty() ? Verdict::safe : Verdict::indeterminate));
-      BOOST_TEST(objections(report).contains(c.objection));
+      BOOST_TEST(report.verdict == (c.uncertainty ? Verdict::indeterminate : Verdict::safe));
+      if (c.uncertainty) BOOST_TEST(has_uncertainty(report, *c.uncertainty), objections(report));
     }
   }
 }
