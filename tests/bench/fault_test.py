@@ -20,9 +20,13 @@ network = {file = "m.csv", place = ["a", "a", "b", "b", "a", "b", "a"]}
 """
 
 
-def measure(*words, timeline_ms=1600, expect=0):
-    done = run_program("bench", "--json", "--timeline-ms", timeline_ms, *SHORT, *words)
-    assert done.returncode in ((0, 1) if expect is None else (expect,)), done
+def run_bench(*words, timeline_ms=1600):
+    return run_program("bench", "--json", "--timeline-ms", timeline_ms, *SHORT, *words)
+
+
+def measure(*words, expect=0, **how):
+    done = run_bench(*words, **how)
+    assert done.returncode == expect, done
     return json.loads(done.stdout)
 
 
@@ -86,14 +90,19 @@ class OwnGroups(ClusterTest):
 
     @full_tier
     def test_every_strategy_gives_a_result(self):
-        result = measure("--vary", "fault", timeline_ms=4000, expect=None)
+        done = run_bench("--vary", "fault", timeline_ms=4000)
+        result = json.loads(done.stdout)
         # On a busy machine, no replica may fall far enough behind for a transfer. The case above tests that strategy.
-        self.assertLessEqual({case["fault"] for case in result["cases"] if case["omissions"]}, {"bad-transfer"})
+        omitted = {case["fault"] for case in result["cases"] if case["omissions"]}
+        self.assertLessEqual(omitted, {"bad-transfer"})
+        self.assertEqual(done.returncode, 1 if omitted else 0, done.stderr)
         played = {(case["fault"], case["engine"]) for case in result["cases"]}
         strategies = json.loads(run_program("fault", "list", "--json").stdout)["strategies"]
         self.assertLessEqual({(row["name"], engine) for row in strategies for engine in row["engines"]}, played)
         for case in result["cases"]:
             self.assertTrue(case["omissions"] or case["kept"] is not None, case)
+            if case["engine"] == "pbft" or not any(case["lies"].values()):  # code 1 may mean this too
+                self.assertNotEqual(case["audit"], "violated", case)
             if case["engine"] == "pbft":
                 self.assertEqual((case["sold_twice"], case["invalid_reason"]), (0, None))
                 self.assertLessEqual(set(case["convicted"]), set(map(int, case["lies"])))
