@@ -11,6 +11,74 @@
 
 namespace breakwater::sim {
 
+namespace {
+
+// A Byzantine primary and a lying client together can get a bad signature decided.
+bool may_have_colluded(const Cluster& world) {
+  return world.faults().counts().contains("lying-client") && !world.options().byzantine.empty();
+}
+
+SequenceNumber last_archived_by(const Host& host) {
+  const std::optional<Bytes> key = host.disk().last_key(Table::archive).value();
+  return key ? sequence_of_key(*key).value_or(SequenceNumber()) : SequenceNumber();
+}
+
+// Whether the members' stores may have nothing that an audit can compare. That takes a cause: with short archives, a
+// newcomer may have begun from the last checkpoint; and a Byzantine member may lag forever. It must also show on the
+// disks: some archive lacks a slot between the end of the shortest one and the checkpoint before that end.
+// This must not read the audit's report, or a wrong range would excuse itself.
+bool may_share_no_slot(const Cluster& world) {
+  const Chain& chain = world.group().history();
+  std::vector<const Host*> members;
+  for (const auto& [id, member] : chain.latest().configuration.replicas) {
+    if (!member.is_vacant() && !world.host(id.value).condition().is_lost) members.push_back(&world.host(id.value));
+  }
+  SequenceNumber shortest(UINT64_MAX), longest;
+  for (const Host* const member : members) {
+    shortest = std::min(shortest, last_archived_by(*member));
+    longest = std::max(longest, last_archived_by(*member));
+  }
+  const auto is_lagging_liar = [&](const Host* member) {
+    return member->is_byzantine() && last_archived_by(*member) < longest;
+  };
+  if (!world.options().archive_retention && std::ranges::none_of(members, is_lagging_liar)) return false;
+  // The verdict may leave out the ended configurations.
+  if (shortest <= chain.first_state().slot || shortest < chain.latest().base) return true;
+
+  const ChainEntry& deciding = chain.of_slot(shortest);
+  const std::uint64_t interval = deciding.configuration.protocol.checkpoint_interval;
+  const SequenceNumber checkpoint = std::max(deciding.base, SequenceNumber((shortest.value - 1) / interval * interval));
+  for (SequenceNumber n = checkpoint.next(); n <= shortest; n = n.next()) {
+    const auto lacks_slot = [&](const Host* member) {
+      return !member->disk().get(Table::archive, sequence_key(n)).value();
+    };
+    if (std::ranges::any_of(members, lacks_slot)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::vector<audit::Uncertainty> unexplained_uncertainties(const Cluster& world, const audit::Report& report) {
+  const auto is_explained = [&](const audit::Uncertainty& uncertainty) {
+    using enum audit::Uncertainty::Kind;
+    switch (uncertainty.kind) {
+      case forged_request: return may_have_colluded(world);
+      case no_common_slot:
+      case behind_recomputation: return may_share_no_slot(world);
+      // A Byzantine replica may tell its peers of a false state. With a service of one's own, the audit cannot tell
+      // that it lies.
+      case reported_mismatch: return world.options().own_service.make != nullptr && !world.options().byzantine.empty();
+      // A silent liar's store waits for its repair for ever.
+      case store_damaged: return world.host(uncertainty.replica.value).has_losses();
+      default: return false;
+    }
+  };
+  std::vector<audit::Uncertainty> unexplained = report.uncertainties;
+  std::erase_if(unexplained, is_explained);
+  return unexplained;
+}
+
 audit::AuditedGroup audited_group(const Cluster& world) {
   const GroupEngine& engine = world.group().engine();
   audit::AuditedGroup group =
@@ -71,38 +139,15 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
 
 // For a group that has changed, checks only the audit of the unaltered stores.
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
-  using Kind = audit::Uncertainty::Kind;
-  audit::Report report = audit_across_reconfigurations();
+  const audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
-  // A Byzantine primary and a lying client together can get a bad signature decided.
-  const bool may_have_colluded =
-      world_.faults().counts().contains("lying-client") && !world_.options().byzantine.empty();
-  if (may_have_colluded) std::erase(report.uncertainties, audit::Uncertainty{Kind::forged_request});
-  else if (problem.empty() && report.signatures.requests_forged != 0 && !may_be_unsafe_)
+  if (problem.empty() && report.signatures.requests_forged != 0 && !may_be_unsafe_ && !may_have_colluded(world_))
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
-  // A Byzantine replica may lag forever, so that its store shares no slot with stores that began from a checkpoint.
-  const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
-    return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
-  });
-  // With short archives, a newcomer may have begun from the last checkpoint, and have stored no decision since.
-  const bool has_begun_at_end = world_.options().archive_retention && report.from > report.to;
-  if (byzantine_is_behind || has_begun_at_end) {
-    std::erase_if(report.uncertainties, [](const audit::Uncertainty& doubt) {
-      return doubt.kind == Kind::no_common_slot || doubt.kind == Kind::behind_recomputation;
-    });
-  }
-  // It may also tell its peers of a false state. With a service of one's own, the audit cannot tell that it lies.
-  if (!report.knows_service && !world_.options().byzantine.empty())
-    std::erase_if(report.uncertainties,
-                  [](const audit::Uncertainty& doubt) { return doubt.kind == Kind::reported_mismatch; });
-  for (const audit::Damage& damage : report.damage) {  // a silent liar's store waits for its repair for ever
-    if (world_.host(damage.replica.value).has_losses())
-      std::erase(report.uncertainties, audit::Uncertainty{Kind::store_damaged, damage.replica});
-  }
-  if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
-    problem = "the audit is uncertain about a sound group: " + describe(report.uncertainties.front());
+  const std::vector<audit::Uncertainty> unexplained = unexplained_uncertainties(world_, report);
+  if (problem.empty() && report.missing.empty() && !unexplained.empty())
+    problem = "the audit is uncertain about a sound group: " + describe(unexplained.front());
   return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
 }
 

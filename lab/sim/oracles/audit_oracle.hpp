@@ -13,6 +13,10 @@ namespace breakwater::sim {
 // What the audit knows about the group of the simulated cluster `world`, which must outlive the result.
 audit::AuditedGroup audited_group(const Cluster& world);
 
+// Returns those of the report's uncertainties for which the cluster's faults and disks give no reason. The group must
+// have kept its promises, and its correct members must have caught up.
+std::vector<audit::Uncertainty> unexplained_uncertainties(const Cluster& world, const audit::Report& report);
+
 // Audits the cluster's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares
 // the findings with what really happened. Does not change the cluster. The audit must not:
 // - accuse a correct replica, or report damage in an intact store;

@@ -105,6 +105,7 @@ struct Story {
     return options;
   }
   explicit Story(const std::string& engine, const OwnService& service = {}) : world(options_for(engine, service)) {}
+  explicit Story(const ClusterOptions& options) : world(options) {}
 
   const Submission& send(std::uint32_t client, const std::vector<Bytes>& commands) {
     const std::size_t index = world.clients().submit_commands(client, commands);
@@ -363,6 +364,25 @@ BOOST_AUTO_TEST_CASE(other_leaves_than_those_of_the_root_are_damage) {
     BOOST_TEST(report.uncertainties == std::vector{damaged});
     BOOST_TEST(report.sales_are_known);  // from the next store
   }
+}
+
+// An audit that miscounts its range says this of any group, so the oracle must look at the disks.
+BOOST_AUTO_TEST_CASE(the_oracle_believes_only_the_disks_that_stores_share_no_slot) {
+  ClusterOptions options = Story::options_for("raft", {});
+  options.archive_retention = 1000;
+  Story story(options);
+  const SequenceNumber checkpoint = story.reach_checkpoint();
+  story.accepts(1, Cancel{"none"});
+  audit::Report report = audit_of(story.world, story.disks());
+  BOOST_REQUIRE(objections(report) == "");
+
+  report.from = report.to.next();
+  report.uncertainties = {{.kind = Kind::no_common_slot, .awaited = report.from}};
+  BOOST_TEST(unexplained_uncertainties(story.world, report) == report.uncertainties);
+  erase(story.world.host(1).disk(), Table::archive, sequence_key(checkpoint));
+  BOOST_TEST(unexplained_uncertainties(story.world, report) == report.uncertainties);
+  erase(story.world.host(1).disk(), Table::archive);  // as if it had just fetched the state
+  BOOST_TEST(unexplained_uncertainties(story.world, report).empty());
 }
 
 // Each instance stores `next` under each command, and then advances it by `step`.
