@@ -24,6 +24,7 @@
 #include "node/os/replica_lock.hpp"
 #include "replica/repair/store_guard.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/damage/losses.hpp"
 #include "store/files/input_file.hpp"
 #include "store/lmdb/intact_records.hpp"
 #include "store/memory_disk.hpp"
@@ -126,6 +127,9 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
   if (opened == nullptr)
     throw UserError(source.directory.string() + " holds no store; run this on its host, or export another one");
   Store& store = opened->store();
+  if (or_throw(losses_of(store)).any())  // export_any() then treats it like the store of a stopped replica
+    throw UserError(source.directory.string() +
+                    " is damaged: its replica has not finished a repair; export another store");
   const Chain chain = cluster.config.chain();
   const auto began = std::chrono::steady_clock::now();
   const auto has_time = [&](auto limit) { return source.runs && std::chrono::steady_clock::now() < began + limit; };

@@ -81,7 +81,9 @@ Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs) {
   std::optional<StatusReport> own = ask_settled_health(cluster.replica_dir(owner), latest.configuration);
   if (!own && group && group->reports.contains(owner)) own = group->reports.at(owner);
   if (own) freshness.group_slot = std::max(freshness.group_slot, own->chosen);
-  freshness.is_cut_off = own ? reports_no_quorum(*own, latest.configuration) : !quorum_answers;
+  // A replica that repairs follows no slots, so it does not know how far the group is, and misses no peer.
+  const bool follows_group = own && own->role != ReplicaRole::repairing;
+  freshness.is_cut_off = follows_group ? reports_no_quorum(*own, latest.configuration) : !quorum_answers;
   return freshness;
 }
 

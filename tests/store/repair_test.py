@@ -73,6 +73,20 @@ class Repair(UsedStoresTest):
         self.cluster.wait_for_votes(0)
         self.cluster.wait_for_agreement()
 
+    def test_an_export_of_a_replica_that_repairs_has_a_gap(self):
+        self.spoil_slot(0, 2)  # the checkpoint and all later slots still verify
+        replica = self.cluster.begin_replica(0)
+        wait_until(lambda: self.cluster.replicas()[0].get("role") == "repairing", "it repairs")
+        running, stopped = self.cluster.tmp / "running.bwc", self.cluster.tmp / "stopped.bwc"
+        for words in ("export", "--id", 0, running), ("verify", running):
+            gaps = self.cluster.ask("store", *words, expect=3)["gaps"]
+            self.assertEqual([gap["kind"] for gap in gaps], ["damaged", "stale"])
+        replica.kill()
+        replica.wait()
+        self.assertEqual(
+            self.cluster.ask("store", "export", "--id", 0, stopped, expect=3)["gaps"][0]["kind"], "damaged"
+        )
+
     def test_without_a_quorum_the_doctor_advises_a_restore(self):
         def advice():
             self.cluster.run("start", "--detach", expect=2)
