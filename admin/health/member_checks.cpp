@@ -109,7 +109,7 @@ void check_report(Examination& exam, const Member& member, const StatusReport& r
               host + fix_for_errno(EFBIG));
   } else if (report.cause == WaitCause::full_store) {
     exam.find("full_store", id, fmt::format("the store of {} has reached its greatest size", named(id)),
-              "lower archive_mib, then " + replacement_of(exam.cluster, member));
+              "lower archive_mib, stop the replica, then " + replacement_of(exam.cluster, member));
   } else if (report.cause == WaitCause::descriptors) {
     exam.find("host", id, named(id) + " has no file descriptors left", host + fix_for_errno(EMFILE));
   } else if (report.has_host_problem()) {
@@ -127,7 +127,7 @@ void check_report(Examination& exam, const Member& member, const StatusReport& r
               "if that lasts, " + replacement_of(exam.cluster, member));
   } else if (report.role == ReplicaRole::repairing) {
     exam.find("repairing", id, fmt::format("{} repairs its damaged store{}", named(id), waits),
-              fmt::format("let all other replicas run, then: {}; if no peer has what it lacks: {}",
+              fmt::format("let all other replicas run, then: {}; if no peer has what it lacks, stop it, then: {}",
                           command_for(exam.cluster.dir, "status --wait"), way_back_for(exam.health_check, member)));
   } else if (report.fetches_state()) {
     exam.find("fetches_state", id, fmt::format("{} is fetching the state from its peers{}", named(id), waits),

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "admin/files.hpp"
+#include "admin/health/group_status.hpp"
 #include "admin/init.hpp"
 #include "admin/process/process.hpp"
 #include "admin/process/stop.hpp"
@@ -15,7 +16,9 @@
 #include "admin/reconfig/operator_session.hpp"
 #include "admin/stores/local_stores.hpp"
 #include "admin/stores/store_files.hpp"
+#include "core/text/named_replicas.hpp"
 #include "node/last_error.hpp"
+#include "node/monitoring/health.hpp"
 #include "node/old_copy.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
@@ -54,6 +57,49 @@ void keep_store_in(const std::filesystem::path& former_dir, const std::filesyste
   std::filesystem::remove_all(former_dir, error);
   throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",
                               store.string(), former_dir.string(), why));
+}
+
+// Whether the directory has the keys of the member `id`. A key that cluster.toml does not know may be a later one.
+bool has_member_keys(const ClusterDir& cluster, ReplicaId id) {
+  const Member* const member = cluster.config.member(id);
+  if (member == nullptr) return false;
+  const KeyFiles files(cluster.replica_dir(id));
+  if (files.has_spare(member->keys())) return true;
+  const std::optional<SecretKeys> current = files.current();
+  if (!current) return false;
+  const PublicKeys keys = current->public_keys();
+  return keys == member->keys() || cluster.config.chain().entry_with_key(keys.transport_key) == nullptr;
+}
+
+// Returns what a running member does, or nothing if the process is no member, or has given up its vote for good.
+// A member that repairs, pauses, catches up or hangs may vote again at any moment.
+std::optional<std::string> activity_of_member(const ClusterDir& cluster, ReplicaId id) {
+  const std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), std::chrono::seconds(2));
+  if (report && votes(*report)) return "works";
+  if (!has_member_keys(cluster, id) || (report && report->role == ReplicaRole::quarantined)) return std::nullopt;
+  return report && report->role == ReplicaRole::repairing ? "repairs its store" : "runs";
+}
+
+// Whether the member can vote again only after a change. Of another host, that is known only for a vacant member.
+bool is_lost_member(const ClusterDir& cluster, const Member& member) {
+  if (member.is_vacant()) return true;
+  if (!has_local_data_dir(cluster, member)) return false;
+  if (has_lost_keys_or_store(cluster, member)) return true;
+  return !is_running(cluster, member.id) && is_refused_at_start(cluster, member.id);
+}
+
+// Only a quorum can admit new keys. So once too few members are left for one, only a restore helps.
+void expect_quorum_without(const ClusterDir& cluster, ReplicaId id) {
+  std::set<ReplicaId> lost;
+  for (const auto& [other, member] : cluster.config.replicas) {
+    if (other != id && is_lost_member(cluster, member)) lost.insert(other);
+  }
+  const Quorums quorums = cluster.quorums();
+  if (lost.empty() || quorums.n - lost.size() > quorums.quorum || is_refused_at_start(cluster, id)) return;
+  throw UserError(
+      fmt::format("replica {} has its keys and a store to start from, and the group has no quorum without it, because "
+                  "{} cannot vote; check the id, and start this replica. Nothing was changed",
+                  id.value, named_replicas(lost)));
 }
 }  // namespace
 
@@ -96,8 +142,24 @@ void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
                   cluster.replica_dir(id).string()));
 }
 
+void expect_no_sound_member(const ClusterDir& cluster, ReplicaId id, const std::set<ReplicaId>& faulty) {
+  if (faulty.contains(id) || !has_store_file(cluster.replica_dir(id) / "store")) return;
+  if (!is_running(cluster, id)) {
+    if (has_member_keys(cluster, id)) expect_quorum_without(cluster, id);
+    return;
+  }
+  const std::optional<std::string> activity = activity_of_member(cluster, id);
+  if (!activity) return;
+  const std::string stop = replica_pid(cluster, id) ? "stop it first" : describe_hidden({id});
+  throw UserError(
+      fmt::format("replica {0} {1}, and the group may need its vote; check the id. 'breakwater group change --rotate "
+                  "{0}' gives it new keys. If its store must go, {2}. Nothing was changed",
+                  id.value, *activity, stop));
+}
+
 // Erases the keys before the store: a store without keys cannot vote, but keys without their store might vote twice.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id) {
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
+                                                    const std::set<ReplicaId>& faulty) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   KeyFiles keys = keys_to_change(cluster, data_dir);
   const std::filesystem::path store = data_dir / "store";
@@ -109,6 +171,7 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   if (std::filesystem::is_symlink(store) && !std::filesystem::exists(store))
     throw UserError(store.string() +
                     " is a link to nothing, so nothing was erased; mount its disk, or remove the link");
+  expect_no_sound_member(cluster, id, faulty);
   stop_replica(cluster, id);
   const auto former_dir =
       std::filesystem::exists(store / kDataFile) ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
@@ -131,8 +194,9 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
   KeyFiles files(cluster.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
     if (is_running(cluster, id) || (present != nullptr && present->keys() == current->public_keys())) {
-      throw UserError(name +
-                      " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
+      throw UserError(
+          name +
+          " has a member's keys, and gets new ones in every change; if its store is lost, stop it, and add --lost");
     }
     if (cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");

@@ -15,8 +15,16 @@ PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& d
 // new keys, because a key may vote only from the store that was made with it.
 PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
 
-// Stops the replica, erases its keys and puts its store aside. Returns the store's new directory, if it had a store.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id);
+// Throws if the replica's directory holds a member that must not lose its keys and its store by a slip:
+// - one that runs, unless it is quarantined or in `faulty`. To stop it first is the operator's consent.
+// - a stopped one that could start, if without it too few members could ever vote again to change the group.
+// `faulty` has the members that the group has shown to lie or to take no part.
+void expect_no_sound_member(const ClusterDir& cluster, ReplicaId id, const std::set<ReplicaId>& faulty);
+
+// Stops the replica, erases its keys and puts its store aside, unless expect_no_sound_member() throws. Returns the
+// store's new directory, if it had a store.
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
+                                                    const std::set<ReplicaId>& faulty = {});
 
 // A store is blank if it was made with a key, and no replica has run on it.
 bool has_blank_store(const ClusterDir& cluster, ReplicaId id);

@@ -91,6 +91,17 @@ bool is_needed_again(const OperatorSession& session, const ChangeOptions& option
   return resume_file.age() > kResumeFileMaxAge || session.chain().after(draft.ends).size() > 1;
 }
 
+// Returns the members that lie, or that only claim to vote. The group cannot count on them, even while they run.
+std::set<ReplicaId> faulty_members(const ClusterDir& cluster, const GroupStatus& status) {
+  std::set<ReplicaId> ids = status.convicted(cluster.config);
+  ids.merge(status.twinned(cluster.quorums()));
+  const std::set<ReplicaId> voting = status.voting();
+  for (const auto& [id, report] : status.reports) {
+    if (!report.byzantine.empty() || (votes(report) && !voting.contains(id))) ids.insert(id);
+  }
+  return ids;
+}
+
 // Asks the members for their next keys, and decides who is absent, who leads and which protocol version runs.
 class Planner {
  public:
@@ -169,23 +180,16 @@ class Planner {
   // Refuses to replace a healthy local replica. It would have to stop before the change, which is one more fault, and
   // one silent Byzantine replica could then stop the group for good.
   void expect_no_healthy_one_to_stop(const GroupStatus& status) const {
+    const std::set<ReplicaId> faulty = faulty_members(cluster_, status);
     for (const ReplicaId id : draft_.fresh) {
       const Member* const present = cluster_.config.member(id);
-      if (present == nullptr || !has_local_data_dir(cluster_, *present) || !reports_.contains(id)) continue;
-      if (!is_local(draft_.next.member(id)->host)) {
-        throw refused(named_replicas({id}) +
-                      " works, and would have to stop before the change; run 'breakwater group request' on its new "
-                      "host, and use --request");
+      if (present == nullptr || !has_local_data_dir(cluster_, *present)) continue;
+      if (reports_.contains(id) && !is_local(draft_.next.member(id)->host)) {
+        throw UserError(named_replicas({id}) +
+                        " works, and would have to stop before the change; run 'breakwater group request' on its new "
+                        "host, and use --request");
       }
-      const bool is_byzantine = status.convicted(cluster_.config).contains(id) ||
-                                status.twinned(cluster_.quorums()).contains(id) ||
-                                (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
-      const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
-      if (!reports_.at(id).votes || !takes_part || is_byzantine || !cluster_.has_store(id)) continue;
-      throw refused(
-          fmt::format("{} works, and the group may need its vote; 'breakwater group change --rotate {}' gives it new "
-                      "keys. If its store must go, stop it first. Nothing was changed",
-                      named_replicas({id}), id.value));
+      expect_no_sound_member(cluster_, id, faulty);
     }
   }
 
@@ -334,7 +338,7 @@ class Planner {
 };
 
 // Gives each member in `draft.fresh` a directory with keys and a store, unless an interrupted run has done that.
-void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
+void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft, const std::set<ReplicaId>& faulty) {
   const ClusterDir& cluster = session.cluster();
   for (const ReplicaId id : draft.fresh) {
     Member& member = draft.next.replicas.at(id);
@@ -344,7 +348,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     // Erase nothing until the group has really decided a slot: a Byzantine member may only claim that it votes.
     if (was_used) session.request(ReadinessCheck{});
     if (session.chain().latest().name != draft.ends) throw refused(kSupersededMessage);
-    if (const auto former_dir = was_used ? clear_data_dir(cluster, id) : std::nullopt) {
+    if (const auto former_dir = was_used ? clear_data_dir(cluster, id, faulty) : std::nullopt) {
       session.progress() << "the old store of replica " << id.value << " is now " << former_dir->string() << std::endl;
     }
     member.set_keys(newcomer_keys(cluster, id));
@@ -363,10 +367,11 @@ std::optional<ChangeResult> make_change(OperatorSession& session, const ChangeOp
                                         const std::function<bool(const PlannedChange&)>& on_plan) {
   const ClusterDir& cluster = session.cluster();
   constexpr std::chrono::seconds kStatusTimeout{2};
-  PlannedChange plan = Planner(session, options, draft).plan(ask_group(cluster, kStatusTimeout, false));
+  const GroupStatus status = ask_group(cluster, kStatusTimeout, false);
+  PlannedChange plan = Planner(session, options, draft).plan(status);
   expect_to_fit_in_a_command(plan);
   if (!on_plan(plan)) return std::nullopt;
-  prepare_data_dirs(session, draft);
+  prepare_data_dirs(session, draft, faulty_members(cluster, status));
   save_draft(draft, resume_file);
   for (const ReplicaId id : draft.fresh) {
     const Member& member = plan.next.replicas[id] = draft.next.replicas.at(id);

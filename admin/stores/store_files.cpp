@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <functional>
 #include <iostream>
 
 #include "admin/process/process.hpp"
@@ -18,6 +19,7 @@
 #include "core/assert.hpp"
 #include "node/host/shared_settings.hpp"
 #include "replica/repair/store_guard.hpp"
+#include "node/old_copy.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {
@@ -77,6 +79,13 @@ Inspection check_offline(const ClusterDir& cluster, ReplicaId id) {
                                 cluster.replica_dir(id).string()));
   }
   return found;
+}
+
+bool is_refused_at_start(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path store = cluster.replica_dir(id) / "store";
+  if (is_marked_as_old_copy(store)) return true;
+  const auto found = inspect_store(store, {.checks_in_child = false});  // the caller may have threads
+  return found && std::holds_alternative<Refused>(found->verdict);
 }
 
 std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id) {

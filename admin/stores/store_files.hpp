@@ -32,6 +32,10 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
 // Checks the store's pages and values (replica/repair/inspection.hpp). Throws UserError if there is no store.
 Inspection check_offline(const ClusterDir& cluster, ReplicaId id);
 
+// Whether a stopped replica would refuse its store: an old copy, or one with damage that its start cannot repair.
+// False if the store cannot be checked. It forks, so no store may be open.
+bool is_refused_at_start(const ClusterDir& cluster, ReplicaId id);
+
 // This process lacks the permissions, descriptors or memory to read the store.
 struct UnreadableStore : UserError {
   using UserError::UserError;

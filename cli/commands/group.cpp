@@ -227,8 +227,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   const Option host =
       command.add_option("--host", a->host, "HOST[:PORT] of this host (default: where that replica is now)");
   const Option lost = command.add_flag(
-      "--lost", a->is_lost,
-      "the replica's store is lost or damaged: stop the replica, erase its keys, and move the store aside");
+      "--lost", a->is_lost, "the stopped replica's store is lost or damaged: erase its keys, and move the store aside");
   command.add_flag("--new", a->is_new, "the group does not exist yet; 'init --request' or a restore will create it")
       .needs(host)
       .excludes(lost);

@@ -129,6 +129,7 @@ class Reset(Lab):
         self.cluster.kill(1)
         os.kill(self.cluster.pid(2), signal.SIGSTOP)
         self.cluster.run("fault", "reset")
+        self.cluster.kill(1)
         self.cluster.run("group", "request", self.cluster.tmp / "request", "--id", 1, "--lost")  # half of a replacement
         self.cluster.run("fault", "reset")
         self.expect_as_good_as_new()

@@ -36,6 +36,10 @@ class Repair(UsedStoresTest):
     def spoil_promise(self, number):
         self.spoil(number, b"identity(?s:.)", "meta")
 
+    def request_as_lost(self, number, expect):
+        request = self.cluster.tmp / f"{self.id()}-{number}.request"
+        return self.cluster.run("group", "request", request, "--id", number, "--lost", expect=expect).stderr
+
     def test_all_replicas_are_damaged_at_once(self):
         cluster = self.cluster
         members = sorted(cluster.replicas())
@@ -67,6 +71,7 @@ class Repair(UsedStoresTest):
         self.assertFalse(self.cluster.replicas()[0]["votes"])
         findings = self.cluster.ask("doctor", "--timeout", 1, expect=None)["findings"]
         self.assertIn("repairing", [finding["cause"] for finding in findings])
+        self.assertIn("replica 0 repairs its store", self.request_as_lost(0, expect=2))
         replica.kill()
         replica.wait()
         self.cluster.start()
@@ -86,6 +91,12 @@ class Repair(UsedStoresTest):
         self.assertEqual(
             self.cluster.ask("store", "export", "--id", 0, stopped, expect=3)["gaps"][0]["kind"], "damaged"
         )
+
+    def test_a_store_that_can_be_repaired_is_not_given_up_if_the_group_needs_it(self):
+        self.spoil(0, VOYAGE.encode(), "leaves")
+        self.spoil_promise(1)
+        self.assertIn("replica 1 cannot vote", self.request_as_lost(0, expect=2))
+        self.request_as_lost(1, expect=0)
 
     def test_without_a_quorum_the_doctor_advises_a_restore(self):
         def advice():

@@ -141,6 +141,7 @@ def several_operators(site):
         second.do("group", "approve", proposal, *["--timeout", 5] * (0 not in expect), expect=expect)
 
     with_both("group", "change", "--rotate", 1)
+    site.hosts[1].stop()
     request = site.request(site.hosts[1], 1, "--lost")
     site.hosts[1].start(1)
     with_both("group", "change", *request, replaces=True)

@@ -38,6 +38,22 @@ class DataDirs(ClusterTest):
             "group request replica-2.request --id 2 --lost", self.cluster.run("replica", "--id", 2, expect=2).stderr
         )
 
+    def test_a_mistyped_id_erases_no_member_that_the_group_needs(self):
+        self.cluster.launch("--engine", "raft")
+        self.cluster.kill(2)
+        shutil.rmtree(self.cluster.replica_dir(2) / "store")
+        request = "group", "request", self.cluster.tmp / "request", "--lost", "--id"
+        key = self.cluster.replica_dir(1) / "key"
+        before = key.read_text()
+
+        self.assertRegex(self.cluster.run(*request, 1, expect=2).stderr, r"\A.*replica 1 .*stop it first.*\n\Z")
+        self.cluster.reserve(1)
+        self.cluster.stop()
+        self.assertIn("no quorum without it", self.cluster.run(*request, 1, expect=2).stderr)
+        self.assertEqual(key.read_text(), before)
+        self.assertEqual(list(self.cluster.dir.glob("replica-*/store.former*")), [])
+        self.cluster.run(*request, 2)
+
     def test_a_request_keeps_a_key_that_cluster_toml_does_not_know(self):
         self.cluster.launch("--engine", "raft")
         stale = (self.cluster.dir / "cluster.toml").read_text()

@@ -9,6 +9,9 @@ from rig import ClusterTest, wait_until
 
 
 class Refusals(ClusterTest):
+    def refusal_to_erase(self, *words):
+        return self.cluster.run("group", "change", *words, expect=2).stderr
+
     def test_what_cannot_start_is_refused(self):
         self.cluster.launch()
         self.assertIn("at least 4", self.cluster.change("--remove", 3, expect=1)["reason"])
@@ -18,7 +21,7 @@ class Refusals(ClusterTest):
             "tick_ms",
             self.cluster.change("--set", "tick_ms=1000", "--set", "max_clock_skew_ms=100", expect=1)["reason"],
         )
-        self.assertIn("works", self.cluster.change("--move", "1=far.invalid:7000", expect=1)["reason"])
+        self.assertIn("works", self.refusal_to_erase("--move", "1=far.invalid:7000"))
         with socket.create_server(("127.0.0.2", 0)) as other:
             taken = f"1=127.0.0.2:{other.getsockname()[1]}"
             self.assertIn("cannot listen", self.cluster.change("--move", taken, "--timeout", 2, expect=1)["reason"])
@@ -29,7 +32,7 @@ class Refusals(ClusterTest):
         self.assertIsNotNone(self.cluster.ask("group", "show")["pending"])
         self.cluster.ask("group", "cancel")
         self.cluster.kill(3)
-        self.assertIn("replica 2 works", self.cluster.change("--replace", 2, expect=1)["reason"])
+        self.assertIn("replica 2 works", self.refusal_to_erase("--replace", 2))
         self.assertIn("replicas 1, 3", self.cluster.change("--rotate", 0, "--absent", 1, expect=1)["reason"])
         self.cluster.reserve(1)
         shown = self.cluster.ask("group", "show")
@@ -40,7 +43,7 @@ class Refusals(ClusterTest):
             "--fault-injection", start=["--byzantine", "3=silent"]
         )  # so the group needs every other member
         self.load.start()
-        self.assertIn("replica 2 works", self.cluster.change("--replace", 2, expect=1)["reason"])
+        self.assertIn("replica 2 works", self.refusal_to_erase("--replace", 2))
         self.load.expect_bookings()
         self.assertIn(3, self.cluster.change("--replace", 3)["voting"])
         self.load.expect_sound()
