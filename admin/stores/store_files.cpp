@@ -18,7 +18,6 @@
 #include "admin/progress_screen.hpp"
 #include "core/assert.hpp"
 #include "node/host/shared_settings.hpp"
-#include "replica/repair/store_guard.hpp"
 #include "node/old_copy.hpp"
 #include "store/layout.hpp"
 

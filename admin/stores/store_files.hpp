@@ -33,7 +33,7 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
 Inspection check_offline(const ClusterDir& cluster, ReplicaId id);
 
 // Whether a stopped replica would refuse its store: an old copy, or one with damage that its start cannot repair.
-// False if the store cannot be checked. It forks, so no store may be open.
+// False if the store cannot be checked.
 bool is_refused_at_start(const ClusterDir& cluster, ReplicaId id);
 
 // This process lacks the permissions, descriptors or memory to read the store.
