@@ -7,14 +7,13 @@
 #include "replica/engine_descriptor.hpp"
 #include "replica/repair/lost_slots.hpp"
 #include "replica/superseded_history.hpp"
+#include "store/damage/first_state.hpp"
 #include "store/memory_disk.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater {
 
 namespace {
-
-bool is_first_state(ByteView meta_key) { return as_text(meta_key).starts_with(kFirstStateKey); }
 
 class Rebuilder {
  public:
@@ -71,12 +70,16 @@ class Rebuilder {
   }
 
   // Each record of Table::meta counts as a promise, except the copy of a first state. If only that is damaged, the
-  // stored checksums must still add up to the head's sum, which shows that no other record is missing.
+  // stored checksums must still add up to the head's sum, which shows that no other record is missing. If its
+  // checksum is the damaged part, the one that its value gives must do that.
   bool read_meta() {
     std::vector<Record> records;
     bool is_promise_damaged = false;
+    TableDigest resealed;
     const RecordSieve sieve = sift(Table::meta, [&](ByteView key, ByteView sealed, bool is_intact) {
-      if (is_first_state(key)) return;
+      if (!is_head(Table::meta, key) && sealed.size() >= kChecksumBytes)
+        resealed.add(seal_value(Table::meta, key, sealed.subspan(kChecksumBytes)));
+      if (is_first_state(key, sealed)) return;
       if (is_intact) records.push_back(copy_record(Table::meta, key, sealed));
       else is_promise_damaged = true;
     });
@@ -90,7 +93,8 @@ class Rebuilder {
     losses_ = *earlier;
     checkpoint_ = checkpoint_of(*meta_).value();
     result_.dropped = missing_in(Table::meta, sieve);
-    return sieve.intact() == head_.of(Table::meta) || (!is_promise_damaged && sieve.shown() == head_.of(Table::meta));
+    const TableDigest& sum = head_.of(Table::meta);
+    return sieve.intact() == sum || (!is_promise_damaged && (sieve.shown() == sum || resealed == sum));
   }
 
   // Most bytes of a journal are batches that the archive has too. The head's sum decides whether such copies make the

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
-#include "store/layout.hpp"
+#include "store/damage/first_state.hpp"
 
 namespace breakwater::lmdb {
 
@@ -161,8 +161,9 @@ std::expected<std::optional<ByteView>, Damage> meta_value(const PageFile& file, 
   if (!tree) return std::unexpected(tree.error());
   if (!*tree) return std::nullopt;
   const auto node = find_node(file, meta, **tree, key, [&](const PageNode& other) {
-    return as_text(other.key).starts_with(kFirstStateKey) ||
-           unseal_value(Table::meta, other.key, file.value(meta, other).value_or(ByteView()));
+    if (as_text(other.key).starts_with(kFirstStateKey)) return true;  // its value is long
+    const ByteView sealed = file.value(meta, other).value_or(ByteView());
+    return unseal_value(Table::meta, other.key, sealed) || is_first_state(other.key, sealed);
   });
   if (!node) return std::unexpected(node.error());
   if (!*node) return std::nullopt;

@@ -91,6 +91,14 @@ BOOST_AUTO_TEST_CASE(a_damaged_first_state_hides_no_lost_promise) {
   both.disk.lose(Table::meta, as_bytes("of a later version"));
   BOOST_TEST(only_that.rebuild());
   BOOST_TEST(!both.rebuild());
+
+  Damaged in_checksum, in_key;
+  in_checksum.flip(Table::meta, as_bytes("first state 0"), 3);
+  BOOST_TEST(in_checksum.rebuild());
+  const Bytes sealed = in_key.disk.get(Table::meta, as_bytes("first state 0")).value().value();
+  in_key.disk.lose(Table::meta, as_bytes("first state 0"));
+  BOOST_REQUIRE(in_key.disk.commit(std::array{Record{Table::meta, to_bytes("firsu state 0"), sealed}}));
+  BOOST_TEST(in_key.rebuild());
 }
 
 BOOST_AUTO_TEST_CASE(the_archive_completes_the_journal) {
