@@ -23,6 +23,8 @@ struct ByTableAndKey {
 // The last write of each key. A record without a value is an erasure, and hides the value in LMDB.
 using Memtable = std::set<RecordPtr, ByTableAndKey>;
 
+inline bool holds_promises(Table table) { return table == Table::meta || table == Table::journal; }
+
 // The key, in LMDB's Table::meta, of the manifest: the record that names the write-ahead log. Without it, LMDB holds
 // the whole store. The store's head does not count this record, so a program that knows no such log refuses the store.
 inline constexpr std::string_view kWalManifestKey = "wal";

@@ -15,7 +15,11 @@ std::expected<RawStore, StoreError> RawStore::read(const std::filesystem::path& 
   if (!file) return std::unexpected(failed_call(data, "read"));
   RawStore store(std::move(*file));
   if (found) {
-    store.newer_ = found->memory;
+    store.large_.emplace();
+    for (const RecordPtr& record : found->memory) {
+      const bool is_whole = !record->value || unseal_value(record->table, record->key, *record->value);
+      (is_whole ? store.newer_ : *store.large_).insert(record);
+    }
   } else if (store.pages_) {
     if (const auto read = store.read_log(directory, volume); !read) return std::unexpected(read.error());
   }
@@ -73,7 +77,11 @@ Remains RawStore::remains() const {
       if (precedes() && unseal_value(table, key, sealed)) {
         while (precedes()) visit_next();
       }
-      return newer_.contains(ByTableAndKey::Key(table, as_text(key))) || visit(key, sealed);
+      // Memory knows every promise. So an intact one that it lacks was erased, and a lost write has left it here.
+      const ByTableAndKey::Key name(table, as_text(key));
+      const bool is_stale =
+          large_ && holds_promises(table) && !large_->contains(name) && unseal_value(table, key, sealed);
+      return newer_.contains(name) || is_stale || visit(key, sealed);
     });
     while (has_next()) visit_next();
   };

@@ -37,7 +37,8 @@ class RawStore {
 
   MappedFile file_;
   std::expected<lmdb::PageFile, lmdb::Damage> pages_;
-  Memtable newer_;  // than LMDB's records
+  Memtable newer_;                 // than LMDB's records
+  std::optional<Memtable> large_;  // with a replica's memory: the promises of which it has only the checksum
   FileCheck check_;
   std::optional<Refused> refusal_;
 };

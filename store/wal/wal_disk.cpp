@@ -25,8 +25,6 @@ constexpr std::chrono::milliseconds kReplayPause(5);
 // Larger records are mostly batches, which a repair finds in the archive.
 constexpr std::size_t kMaxRememberedBytes = std::size_t{16} << 10;
 
-bool holds_promises(Table table) { return table == Table::meta || table == Table::journal; }
-
 bool is_checkpoint_table(Table table) {
   return table == Table::leaves || table == Table::roots || table == Table::staging;
 }
@@ -161,9 +159,7 @@ Memtable WalDisk::abandon() {
   has_failed_ = true;
   own_log_.reset();
   Memtable records = log_ ? log_->memtable() : Memtable();
-  for (const RecordPtr& record : promises_.value_or(Memtable())) {
-    if (unseal_value(record->table, record->key, *record->value)) records.insert(record);
-  }
+  if (promises_) records.merge(Memtable(*promises_));
   return records;
 }
 

@@ -42,7 +42,7 @@ class WalDisk final : public Disk {
   // From now on, it also keeps the tables `meta` and `journal` in memory; of a large record, only the checksum. So
   // find_replaced() shows what was written there, even if the file is damaged meanwhile.
   std::expected<void, StoreError> remember_promises();
-  // Returns the small ones, and the log's, for a repair. It then writes nothing more, because LMDB could spread damage.
+  // Returns those records, and the log's, for a repair. It then writes nothing more, because LMDB could spread damage.
   Memtable abandon();
 
   LmdbDisk& lmdb() { return *lmdb_; }
