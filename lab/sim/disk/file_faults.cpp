@@ -77,11 +77,13 @@ bool RealStore::damage(FileDamage how, bool spares_promises, Random& random) {
 
 bool RealStore::spoil(StoreFile file, std::size_t offset, ByteView bytes, bool is_one_bit) {
   const ByteRange range{offset, offset + bytes.size()};
-  if (context_.hooks.trace)
-    context_.note(
-        fmt::format("  bytes {} to {} of {}", range.begin, range.end, file == StoreFile::log ? "wal" : "data.mdb"));
+  const PageMap map = file == StoreFile::data ? map_pages(directory_.read(file).bytes) : PageMap();
+  const auto is_hit = [&](const ByteRange& page) { return page.overlaps(range); };
+  std::string place = file == StoreFile::log ? kWalFile : kDataFile;
+  for (const PageMap::Tree& tree : map.trees) place += std::ranges::any_of(tree.pages, is_hit) ? ", " + tree.name : "";
+  note(fmt::format("damage in bytes {} to {} of {}", range.begin, range.end - 1, place));
   if (file == StoreFile::log) oracle_.hit_log(range, is_one_bit);
-  const bool may_go_on = file == StoreFile::log || oracle_.hit_data(map_pages(directory_.read(file).bytes), range);
+  const bool may_go_on = file == StoreFile::log || oracle_.hit_data(map, range);
   directory_.overwrite(file, offset, bytes);
   return may_go_on;
 }

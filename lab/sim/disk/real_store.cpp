@@ -65,6 +65,10 @@ void RealStore::violate(std::string property, std::string_view what) const {
       {std::move(property), without_path(fmt::format("replica {} {}", id_.value, what), directory_.path())});
 }
 
+void RealStore::note(std::string_view line) const {
+  context_.note(without_path(fmt::format("replica {}: {}", id_.value, line), directory_.path()));
+}
+
 RealStore::Start RealStore::open(const StoreIdentity& identity) {
   const WorkMeter::Exemption exemption;
   const AgreedTime now(kEpochUs + 1000 * context_.now_ms());
@@ -78,14 +82,14 @@ RealStore::Start RealStore::open(const StoreIdentity& identity) {
     return Start::postponed;
   }
   if (opened) {
-    for (const std::string& line : opened->fixed) context_.note("  " + without_path(line, directory_.path()));
+    for (const std::string& line : opened->fixed) note(line);
     const Start start = judge_start(*disk_);
     found_.reset();
     return start;
   }
 
   const StoreError& error = opened.error();
-  context_.note("  " + without_path(error.message, directory_.path()));
+  note(error.message);
   const bool waits_for_room = error.is_transient && !has_room_;
   if (!oracle_.may_refuse(found_ && !waits_for_room))
     violate("whole-store-starts", "does not start, although its promises are whole: " + error.message);

@@ -59,6 +59,7 @@ class RealStore {
 
   void on_sync();
   Start judge_start(const Disk& disk);
+  void note(std::string_view line) const;
   void violate(std::string property, std::string_view what) const;
   bool spoil(StoreFile file, std::size_t offset, ByteView bytes, bool is_one_bit = false);
   bool lose_write(bool is_misdirected, bool spares_promises, Random& random);

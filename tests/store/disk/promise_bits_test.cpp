@@ -28,13 +28,19 @@ struct Stage {
 
 struct Life {
   Life(const std::string& engine, std::uint32_t log_blocks, bool may_change = false)
-      : world({.engine = engine,
-               .replicas = find_engine(engine)->min_replicas,
-               .checkpoint_interval = may_change ? 8u : 2u,
-               .log_window = may_change ? 16u : 4u,
-               .real_stores = true,
-               .log_blocks = log_blocks,
-               .may_change = may_change}) {}
+      : world(options_of(engine, log_blocks, may_change)) {}
+
+  static ClusterOptions options_of(const std::string& engine, std::uint32_t log_blocks, bool may_change) {
+    ClusterOptions options;
+    options.engine = engine;
+    options.replicas = find_engine(engine)->min_replicas;
+    options.checkpoint_interval = may_change ? 8 : 2;
+    options.log_window = 2 * options.checkpoint_interval;
+    options.real_stores = true;
+    options.log_blocks = log_blocks;
+    options.may_change = may_change;
+    return options;
+  }
 
   Host& host() { return world.host(kVictim); }
   Stage stage(const std::string& name) {
@@ -111,7 +117,7 @@ std::vector<Stage> stages_of(const std::string& engine) {
   life.world.run_for(100);
   stages.push_back(life.stage("killed during a repair"));
 
-  Life cramped(engine, 2);
+  Life cramped(engine, 1);
   cramped.stage_after("", is_logged_vote);
   stages.push_back(cramped.stage_after("killed just after a full log's flush", [](auto records, bool is_flush) {
     return is_flush && has(records, Table::journal) && !has(records, Table::roots);
@@ -159,12 +165,14 @@ class Flipper {
   explicit Flipper(const Stage& stage) : stage_(stage) {
     oracle_.started(stage.truth);
     put(directory_);
+    data_.open(directory_.path() / kDataFile);
+    log_.open(directory_.path() / kWalFile);
   }
 
   // Returns the verdict's index, or nothing if the replica would start with less than it has promised.
   std::optional<std::size_t> flip(const Target& target, std::uint8_t mask, bool always_starts) {
     const std::uint8_t sound = stage_.files.of(target.file).bytes[target.offset], flipped = sound ^ mask;
-    directory_.overwrite(target.file, target.offset, {&flipped, 1});
+    write_byte(target, flipped);
     const std::filesystem::path data = directory_.path() / kDataFile;
     const Inspection found = inspect_locked(data, directory_.path(), volume_).value();
     const bool is_sound = std::holds_alternative<Sound>(found.verdict),
@@ -180,13 +188,17 @@ class Flipper {
       is_safe &= opened.has_value() != is_refused && (!opened || keeps_promises(*opened->disk));
       is_safe &= !is_sound || (opened && opened->fixed.empty());
     }
-    directory_.overwrite(target.file, target.offset, {&sound, 1});
+    write_byte(target, sound);
     return is_safe ? std::optional(found.verdict.index()) : std::nullopt;
   }
 
  private:
   void put(const StoreDirectory& directory) const {
     for (const StoreFile file : {StoreFile::data, StoreFile::log}) directory.replace(file, stage_.files.of(file));
+  }
+  void write_byte(const Target& target, std::uint8_t byte) {
+    std::fstream& file = target.file == StoreFile::data ? data_ : log_;
+    BOOST_REQUIRE(file.seekp(static_cast<std::streamoff>(target.offset)).put(static_cast<char>(byte)).flush().good());
   }
   bool keeps_promises(const Disk& disk) const { return oracle_.judge(disk) == PromiseOracle::Promises::kept; }
   MemoryDisk rebuilt(const std::filesystem::path& data) const {
@@ -203,6 +215,7 @@ class Flipper {
   const Volume volume_{.log_blocks = stage_.log_blocks, .checks_in_child = false};
   PromiseOracle oracle_;
   StoreDirectory directory_, started_;
+  std::fstream data_, log_;  // of `directory_`
 };
 
 void flip_each_bit(const std::string& engine) {
