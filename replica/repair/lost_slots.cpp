@@ -70,9 +70,10 @@ class LossFinder {
     add(last.next(), is_counted ? last_counted : std::min(last_counted, last_shown));
   }
 
-  // A replica that has made a checkpoint by itself has archived all slots up to it.
+  // A replica that has made a checkpoint by itself has archived all slots up to it. The count is only the last
+  // resort: a lost write can bring back slots that had expired, and those make it too low.
   void find_up_to_the_checkpoint() {
-    const SequenceNumber earliest = before(checkpoint_, archive_.missing);
+    const SequenceNumber earliest = archive_.known.empty() ? before(checkpoint_, archive_.missing) : SequenceNumber(0);
     add(std::max({archive_.known.last(), installed_by(checkpoint_), earliest}).next(), checkpoint_);
   }
 

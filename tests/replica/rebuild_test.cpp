@@ -143,6 +143,7 @@ BOOST_AUTO_TEST_CASE(the_holes_and_the_count_tell_which_slots_are_lost) {
       {"the first page", {{7, 12}}, {page(0, 7)}, 3, 0, {{4, 6}}},
       {"the last page", {{1, 6}}, {page(6, 0)}, 6, 0, {{7, 12}}},
       {"both, so the end is unknown", {{4, 6}}, {page(0, 4), page(6, 0)}, 9, 0, {{1, 3}, {7, 8}}},
+      {"expired slots have come back in place of the last ones", {{1, 4}}, {}, 1, 0, {{5, 8}}},
       {"all", {}, {page(0, 0)}, 12, 0, {{1, 8}}},
       {"no slot leads to an installed state", {{1, 2}, {6, 12}}, {page(2, 6)}, 1, 4, {{5, 5}}},
       {"the slot of an installed checkpoint", {}, {page(0, 0)}, 1, 8, {{8, 8}}},

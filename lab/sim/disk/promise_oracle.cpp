@@ -63,15 +63,16 @@ bool PromiseOracle::hit_data(const PageMap& map, ByteRange range) {
   damage_.is_any = true;
   damage_.hits_promise |= damage_.was_repair_cut;  // its two heads are equal, so more damage may hide the end
   damage_.hits_meta_page |= range.begin < 2 * map.page_bytes;
+  const bool is_near_promise = map.leads_to_promise(range);  // after earlier damage, another tree may claim it too
   for (const PageMap::Tree& tree : map.trees) {
     const auto node = std::ranges::find_if(tree.nodes, [&](const PageMap::Node& n) { return n.value.contains(range); });
-    if (!tree.is_table || node == tree.nodes.end()) continue;
+    if (!tree.is_table || tree.leads_to_promise != is_near_promise || node == tree.nodes.end()) continue;
     const Table table = tree.name == "meta" ? Table::meta : Table::journal;
     if (tree.leads_to_promise && is_promise(table, node->name)) damage_.values.emplace(table, node->name);
     else damage_.hits_promise |= tree.leads_to_promise;
     return true;
   }
-  damage_.hits_promise |= map.leads_to_promise(range);
+  damage_.hits_promise |= is_near_promise;
   return false;
 }
 
