@@ -12,7 +12,7 @@ bool DamageFiles::apply(sim::Cluster& world) const {
   if (host.is_up() && (state != State::running || replaces_file)) host.end_process(state == State::stopped);
 
   Random random(seed);
-  if (host.real_store()->damage(how, aim == Aim::beside_promises, random) || !host.is_up()) return true;
+  if (host.real_store()->damage(how, if_fatal == IfFatal::passes, random) || !host.is_up()) return true;
   // LMDB trusts its pages. So either the scrubber finds this damage first, or the replica dies of it.
   if (!host.scrub()) host.crash();
   return true;

@@ -14,21 +14,21 @@ inline Check require_files(const Group& group, const Kind& kind) {
 struct DamageFiles {
   // What the replica does meanwhile. If it is killed or stopped, it stays down.
   enum class State : std::uint8_t { killed, stopped, running };
-  enum class Aim : std::uint8_t { anywhere, beside_promises };
+  enum class IfFatal : std::uint8_t { stays, passes };  // see RealStore::damage()
   ReplicaId replica;
   sim::FileDamage how = sim::FileDamage::flip;
   State state = State::killed;
-  Aim aim = Aim::anywhere;
+  IfFatal if_fatal = IfFatal::stays;
   std::uint64_t seed = 0;
 
   static constexpr Kind kKind{.name = "damage-files", .damages_store = true, .needs_files = true};
   static constexpr std::array<std::string_view, 7> kWays = {
       "flip", "zeros", "ones", "lost-write", "misdirected-write", "older-data", "older-log"};
   static constexpr std::array<std::string_view, 3> kStates = {"killed", "stopped", "running"};
-  static constexpr std::array<std::string_view, 2> kAims = {"anywhere", "beside-promises"};
+  static constexpr std::array<std::string_view, 2> kFates = {"stays", "passes"};
   static void fields(auto& f, auto& visit) {
     visit(kReplica, f.replica), visit({.key = "how", .words = kWays}, f.how);
-    visit({.key = "while", .words = kStates}, f.state), visit({.key = "aim", .words = kAims}, f.aim);
+    visit({.key = "while", .words = kStates}, f.state), visit({.key = "if_fatal", .words = kFates}, f.if_fatal);
     visit({"seed"}, f.seed);
   }
   static Check check(const Group& group) { return require_files(group, kKind); }

@@ -6,6 +6,7 @@ namespace breakwater::scenario {
 namespace {
 
 using sim::FileDamage;
+using IfFatal = fault::DamageFiles::IfFatal;
 using State = fault::DamageFiles::State;
 
 // Each seed has its own mix of the ways, in which flips are the most common.
@@ -18,24 +19,18 @@ std::vector<FileDamage> draw_ways(Random& random) {
 }
 
 // One or more hits at once. Then the replica starts again or scrubs, maybe without room or power, or on a thin link.
-void draw_strike(Draft& d, const std::vector<FileDamage>& ways, ReplicaId replica, bool may_be_lost, std::uint64_t ms) {
-  using enum fault::DamageFiles::Aim;
+void draw_strike(Draft& d, const std::vector<FileDamage>& ways, ReplicaId replica, IfFatal if_fatal, std::uint64_t ms) {
   Random& random = d.random;
   const auto state = static_cast<State>(random.below(fault::DamageFiles::kStates.size()));
   if (random.percent(10)) d.add(ms, fault::NoRoom{replica});
   if (random.percent(15)) d.add(ms, fault::ThinLink{replica, std::uint64_t{8} << random.below(4)});
   if (random.percent(15)) d.add(ms, fault::PowerCut{replica, random.below(6)});
-  for (std::uint64_t hits = random.percent(60) ? 1 : random.between(2, 4); hits > 0; --hits) {
-    const FileDamage how = ways[random.below(ways.size())];
-    if (!may_be_lost && how >= FileDamage::older_data) continue;
-    const bool has_memory = state == State::running && how <= FileDamage::ones && hits == 1;
-    d.add(ms, fault::DamageFiles{replica, how, state, may_be_lost || has_memory ? anywhere : beside_promises,
-                                 random.next()});
-  }
+  for (std::uint64_t hits = random.percent(60) ? 1 : random.between(2, 4); hits > 0; --hits)
+    d.add(ms, fault::DamageFiles{replica, ways[random.below(ways.size())], state, if_fatal, random.next()});
 
   const std::uint64_t later = ms + random.below(state == State::running ? 3000 : 300);
   if (state == State::running)
-    d.add(later, random.percent(70) ? fault::Fault(fault::Scrub{replica}) : fault::Crash{replica});
+    d.add(later, random.percent(85) ? fault::Fault(fault::Scrub{replica}) : fault::Crash{replica});
   for (const std::uint64_t wait_ms : {1, 400}) d.add(later + wait_ms, fault::RestartAll{});
   d.faults_end_ms = std::max(d.faults_end_ms, later + 400);
 }
@@ -49,16 +44,14 @@ void draw_file_faults(Draft& draft) {
   if (!draft.one_in(32)) o.log_blocks = 8u << random.below(4);
 
   const std::vector<FileDamage> ways = draw_ways(random);
-  // A group that has lost too many stores shows only safety. So in most seeds, the faults spare most replicas'
-  // promises.
-  const bool spares_none = draft.one_in(3);
-  const ReplicaId unlucky = draft.any_replica();
-  for (std::uint64_t left = random.between(1, 5); left > 0; --left) {
+  // A group that has lost too many stores shows only safety, and its lost replicas show nothing more.
+  const IfFatal if_fatal = draft.one_in(5) ? IfFatal::stays : IfFatal::passes;
+  for (std::uint64_t left = random.between(2, 12); left > 0; --left) {
     std::uint64_t ms = random.below(kFaultPhaseMs);
     ReplicaId replica = draft.any_replica();
     const bool goes_round = random.percent(30);
     for (std::uint64_t strikes = random.between(1, goes_round ? o.replicas : 3); strikes > 0; --strikes) {
-      draw_strike(draft, ways, replica, spares_none || (replica == unlucky && draft.faults_left > 0), ms);
+      draw_strike(draft, ways, replica, if_fatal, ms);
       if (goes_round) replica = ReplicaId(replica.next().value % o.replicas);
       else ms += random.below(1000);
     }

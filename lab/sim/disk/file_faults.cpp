@@ -19,10 +19,9 @@ std::size_t any_byte(const ByteRange& range, Random& random) {
 }
 
 // A few bytes decide most, so each tree, record and field is as likely as any other, whatever its size.
-std::size_t aim_at_data(ByteView data, bool spares_promises, Random& random) {
-  PageMap map = map_pages(data);
-  if (spares_promises) std::erase_if(map.trees, [](const PageMap::Tree& tree) { return tree.leads_to_promise; });
-  if (map.trees.empty() || random.percent(spares_promises ? 3 : 15)) return random.below(data.size());
+std::size_t aim_at_data(ByteView data, Random& random) {
+  if (random.percent(15)) return random.below(data.size());
+  const PageMap map = map_pages(data);
   const PageMap::Tree& tree = any_of(map.trees, random);
   if (random.percent(20)) {
     const ByteRange page = any_of(tree.pages, random);
@@ -44,17 +43,19 @@ std::size_t aim_at_log(std::size_t bytes, Random& random) {
 
 }  // namespace
 
-std::pair<StoreFile, std::size_t> RealStore::aim(bool may_hit_log, bool spares_promises, Random& random) const {
-  const std::size_t log_bytes = may_hit_log && random.percent(20) ? directory_.read(StoreFile::log).bytes.size() : 0;
+std::pair<StoreFile, std::size_t> RealStore::aim(Random& random) const {
+  const std::size_t log_bytes = random.percent(25) ? directory_.read(StoreFile::log).bytes.size() : 0;
   if (log_bytes >= 2 * kBytesPerBlock) return {StoreFile::log, aim_at_log(log_bytes, random)};
-  return {StoreFile::data, aim_at_data(directory_.read(StoreFile::data).bytes, spares_promises, random)};
+  return {StoreFile::data, aim_at_data(directory_.read(StoreFile::data).bytes, random)};
 }
 
 const RealStore::Backup& RealStore::any_backup(Random& random) const {
   return backups_[random.percent(50) ? 0 : random.below(backups_.size())];
 }
 
-bool RealStore::damage(FileDamage how, bool spares_promises, Random& random) {
+bool RealStore::damage(FileDamage how, bool passes, Random& random) {
+  if (!passes) undamaged_.reset();
+  else if (!oracle_.has_damage()) undamaged_ = directory_.read();
   bool may_go_on = false;
   if (how == FileDamage::older_data || how == FileDamage::older_log) {
     const StoreFile file = how == FileDamage::older_data ? StoreFile::data : StoreFile::log;
@@ -62,9 +63,8 @@ bool RealStore::damage(FileDamage how, bool spares_promises, Random& random) {
     directory_.replace(file, backup.files.of(file));
     oracle_.took_back(file, backup.transactions);
   } else if (how == FileDamage::lost_write || how == FileDamage::misdirected_write) {
-    may_go_on = lose_write(how == FileDamage::misdirected_write, spares_promises, random);
-  } else if (const auto [file, offset] = aim(how == FileDamage::flip || !spares_promises, spares_promises, random);
-             how == FileDamage::flip) {
+    may_go_on = lose_write(how == FileDamage::misdirected_write, random);
+  } else if (const auto [file, offset] = aim(random); how == FileDamage::flip) {
     const auto flipped = static_cast<std::uint8_t>(directory_.read(file).bytes[offset] ^ (1u << random.below(8)));
     may_go_on = spoil(file, offset, {&flipped, 1}, true);
   } else {
@@ -88,25 +88,23 @@ bool RealStore::spoil(StoreFile file, std::size_t offset, ByteView bytes, bool i
   return may_go_on;
 }
 
-bool RealStore::lose_write(bool is_misdirected, bool spares_promises, Random& random) {
-  const StoreFile file = !spares_promises && random.percent(30) ? StoreFile::log : StoreFile::data;
+bool RealStore::lose_write(bool is_misdirected, Random& random) {
+  const StoreFile file = random.percent(30) ? StoreFile::log : StoreFile::data;
   const Backup& backup = any_backup(random);
   const Bytes &before = backup.files.of(file).bytes, now = directory_.read(file).bytes;
   const auto block = [](const Bytes& bytes, std::size_t at) { return ByteView(bytes).subspan(at, kBytesPerBlock); };
-  const PageMap map = file == StoreFile::data ? map_pages(now) : PageMap();
   std::vector<std::size_t> written;
   for (std::size_t at = 0; at + kBytesPerBlock <= std::min(before.size(), now.size()); at += kBytesPerBlock) {
-    const bool is_spared = spares_promises && map.leads_to_promise({at, at + kBytesPerBlock});
-    if (!is_spared && !std::ranges::equal(block(before, at), block(now, at))) written.push_back(at);
+    if (!std::ranges::equal(block(before, at), block(now, at))) written.push_back(at);
   }
   if (written.empty()) return true;
 
   const std::size_t at = any_of(written, random);
   if (file == StoreFile::log) oracle_.lost_block_of_log();
-  else if (at < 2 * map.page_bytes) oracle_.took_back(file, backup.transactions);
+  else if (at < 2 * map_pages(now).page_bytes) oracle_.took_back(file, backup.transactions);
   const bool may_go_on = spoil(file, at, block(before, at));
   if (!is_misdirected) return may_go_on;
-  const auto [other, offset] = aim(!spares_promises, spares_promises, random);
+  const auto [other, offset] = aim(random);
   return spoil(other, offset / kBytesPerBlock * kBytesPerBlock, block(now, at)) && may_go_on;
 }
 

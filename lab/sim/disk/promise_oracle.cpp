@@ -41,9 +41,13 @@ std::size_t PromiseOracle::digest_of(const Rows& rows) {
 
 void PromiseOracle::started(const Disk& disk) {
   promises_ = promises_in(disk);
-  for (Transaction& transaction : history_) transaction.is_taken_back = false;
   if (digest_of(promises_) != history_.back().digest) history_.push_back({digest_of(promises_)});  // a blank store
   log_may_be_gone();
+  forget_damage();
+}
+
+void PromiseOracle::forget_damage() {
+  for (Transaction& transaction : history_) transaction.is_taken_back = false;
   damage_ = {};
 }
 

@@ -26,6 +26,7 @@ class PromiseOracle {
   void lost_block_of_log() { ++damage_.lost_blocks; }
   // The file is again what it was after so many transactions.
   void took_back(StoreFile file, std::size_t transactions);
+  void forget_damage();  // the files are again what they were before it
   void cut_start() { damage_.was_repair_cut = damage_.is_any; }
 
   // --- what a start may do

@@ -56,6 +56,7 @@ void RealStore::wipe() {
   mirror_ = copy_in_memory(*LmdbDisk::open(directory_.path(), OpenMode::read_only).value());
   oracle_.started(mirror_);
   found_.reset();
+  undamaged_.reset();
   steps_to_cut_.reset();
   backups_ = {{directory_.read(), oracle_.transactions()}};
 }
@@ -71,6 +72,26 @@ void RealStore::note(std::string_view line) const {
 
 RealStore::Start RealStore::open(const StoreIdentity& identity) {
   const WorkMeter::Exemption exemption;
+  Start start = try_open(identity);
+  if (start == Start::lost && undamaged_) {
+    note("the damage passes");
+    close(false);
+    put_back(*undamaged_);
+    oracle_.forget_damage();
+    if (steps_to_cut_) cut_power(*steps_to_cut_);
+    start = try_open(identity);
+  }
+  if (start != Start::postponed) undamaged_.reset();
+  return start;
+}
+
+void RealStore::put_back(const StoreImage& files) {
+  for (const StoreFile file : {StoreFile::data, StoreFile::log}) directory_.replace(file, files.of(file));
+  found_.reset();
+}
+
+RealStore::Start RealStore::try_open(const StoreIdentity& identity) {
+  const StoreImage before = oracle_.has_damage() ? directory_.read() : StoreImage();
   const AgreedTime now(kEpochUs + 1000 * context_.now_ms());
   const std::uint64_t steps = durable_steps_;
   auto opened = open_trusted(directory_.path(), identity, now, found_, volume_);
@@ -93,6 +114,7 @@ RealStore::Start RealStore::open(const StoreIdentity& identity) {
   const bool waits_for_room = error.is_transient && !has_room_;
   if (!oracle_.may_refuse(found_ && !waits_for_room))
     violate("whole-store-starts", "does not start, although its promises are whole: " + error.message);
+  else if (!waits_for_room && directory_.read() != before) violate("stores", "has changed a store that it refuses");
   context_.count(waits_for_room ? "repair-waits-for-room" : "store-refused");
   return waits_for_room ? Start::postponed : Start::lost;
 }
@@ -126,6 +148,7 @@ std::expected<void, StoreError> RealStore::commit(std::span<const Record> record
   const std::uint64_t steps = durable_steps_;
   if (auto done = disk_->commit(records); !done || records.empty()) return done;
   if (durable_steps_ == steps) return std::unexpected(StoreError{"the power has failed"});
+  undamaged_.reset();
   oracle_.synced(records, directory_.meta_pages() == meta_pages);
   return mirror_.commit(records);
 }
@@ -145,10 +168,7 @@ void RealStore::close(bool is_clean) {
   if (was_open && !is_clean) disk_->abandon();
   disk_.reset();
   if (durable_steps_ > steps) oracle_.log_may_be_gone();
-  if (const std::optional<StoreImage> left = std::exchange(after_cut_, std::nullopt)) {
-    for (const StoreFile file : {StoreFile::data, StoreFile::log}) directory_.replace(file, left->of(file));
-    found_.reset();
-  }
+  if (const std::optional<StoreImage> left = std::exchange(after_cut_, std::nullopt)) put_back(*left);
   if (was_open && !oracle_.has_damage()) backups_.front() = {directory_.read(), oracle_.transactions()};
 }
 

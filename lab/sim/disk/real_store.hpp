@@ -38,8 +38,9 @@ class RealStore {
 
   void wipe();
   // Returns false if the process must not touch the files again, because LMDB could crash on them. To replace a whole
-  // file, the caller guarantees that the store is closed. Other damage can mostly spare the promises.
-  bool damage(FileDamage how, bool spares_promises, Random& random);
+  // file, the caller guarantees that the store is closed. Damage that `passes` is undone if it costs the store, unless
+  // the replica has written since. So a run can try much more.
+  bool damage(FileDamage how, bool passes, Random& random);
   // The power fails in a later durable step: of a commit, a start, a repair or a stop. With 0, it is the next one.
   void cut_power(std::uint64_t skip);
   bool is_without_power() const { return after_cut_.has_value(); }  // until close()
@@ -57,13 +58,15 @@ class RealStore {
     std::size_t transactions;  // the oracle's count
   };
 
+  Start try_open(const StoreIdentity& identity);
+  void put_back(const StoreImage& files);
   void on_sync();
   Start judge_start(const Disk& disk);
   void note(std::string_view line) const;
   void violate(std::string property, std::string_view what) const;
   bool spoil(StoreFile file, std::size_t offset, ByteView bytes, bool is_one_bit = false);
-  bool lose_write(bool is_misdirected, bool spares_promises, Random& random);
-  std::pair<StoreFile, std::size_t> aim(bool may_hit_log, bool spares_promises, Random& random) const;
+  bool lose_write(bool is_misdirected, Random& random);
+  std::pair<StoreFile, std::size_t> aim(Random& random) const;
   const Backup& any_backup(Random& random) const;
 
   Context& context_;
@@ -76,7 +79,8 @@ class RealStore {
   PromiseOracle oracle_;
   std::unique_ptr<WalDisk> disk_;
   std::optional<FoundDamage> found_;
-  std::deque<Backup> backups_;  // the first is from the last stop
+  std::deque<Backup> backups_;           // the first is from the last stop
+  std::optional<StoreImage> undamaged_;  // the files before damage that passes
   bool has_room_ = true;
 
   std::optional<std::uint64_t> steps_to_cut_;

@@ -230,7 +230,7 @@ void flip_each_bit(const std::string& engine) {
     std::size_t flips = 0, unsafe = 0;
     for (const std::uint64_t bit : testing::sampled_below(8 * targets.size(), 499)) {
       const Target& target = targets[bit / 8];
-      const auto verdict = flipper.flip(target, static_cast<std::uint8_t>(1u << bit % 8), ++flips % 61 == 0);
+      const auto verdict = flipper.flip(target, static_cast<std::uint8_t>(1u << bit % 8), ++flips % 251 == 0);
       if (verdict) ++counts[*verdict];
       else if (++unsafe <= 10)
         BOOST_ERROR(stage.name << ": bit " << bit % 8 << " of byte " << target.offset << " of "
