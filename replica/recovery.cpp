@@ -62,7 +62,15 @@ std::expected<void, StoreError> Replica::restore() {
   if (!losses) return std::unexpected(losses.error());
   if (losses->any()) return damage_in(store, "it is damaged, and only its replica can repair it");
 
-  // A repair may have gone back to an earlier state. The replay then makes the last checkpoint again.
+  // A repair may have gone back to an earlier state. The replay then makes the last checkpoint again, even if its root
+  // is lost: the engine takes that checkpoint for saved.
+  const auto last_slot = store.last_key(Table::archive);
+  if (!last_slot) return std::unexpected(last_slot.error());
+  const auto is_last_checkpoint = [&](const Committed& slot) {
+    return slot.checkpoint_due && parts_->chain_entry != nullptr &&
+           *last_slot <
+               sequence_key(slot.sequence.plus(parts_->chain_entry->configuration.protocol.checkpoint_interval));
+  };
   const auto last_root = store.last_key(Table::roots);
   if (!last_root) return std::unexpected(last_root.error());
   if (auto loaded = load_leaves(); !loaded) return loaded;
@@ -93,9 +101,10 @@ std::expected<void, StoreError> Replica::restore() {
       decoded = damage_in(store, fmt::format("executing slot {} again gave another state", executed_.value));
       return false;
     }
-    if (repeats_checkpoint) this->checkpoint(executed_);
-    must_commit_ |= repeats_checkpoint;
-    record_group_changes(repeats_checkpoint);
+    const bool makes_checkpoint = repeats_checkpoint || is_last_checkpoint(*slot);
+    if (makes_checkpoint) this->checkpoint(executed_);
+    must_commit_ |= makes_checkpoint;
+    record_group_changes(makes_checkpoint);
     return true;
   });
   application_.take_invalidated_clients();

@@ -172,18 +172,21 @@ BOOST_DATA_TEST_CASE(a_replica_takes_a_later_state_if_its_leaf_has_changed, kEng
 }
 
 BOOST_DATA_TEST_CASE(a_replica_that_is_ahead_replays_from_an_earlier_state, kEngines, engine) {
-  Group group(engine);
-  group.world.host(1).crash();
-  group.work(10);
-  group.digest = group.world.host(0).replica().state_digest();
-  const SequenceNumber reached = group.checkpoint(2);
-  BOOST_REQUIRE(group.checkpoint(1) < reached);
-  group.world.faults().kill_all();
-  group.spoil_time(2);
-  group.world.host(1).revive();
-  group.expect_repair({2});
-  group.world.run_for(100);
-  BOOST_TEST(group.checkpoint(2) == reached);
+  for (const bool loses_root : {false, true}) {
+    Group group(engine);
+    group.world.host(1).crash();
+    group.work(10);
+    group.digest = group.world.host(0).replica().state_digest();
+    const SequenceNumber reached = group.checkpoint(2);
+    BOOST_REQUIRE(group.checkpoint(1) < reached);
+    group.world.faults().kill_all();
+    group.spoil_time(2);
+    if (loses_root) group.spoil(2, Table::roots, sequence_key(reached));
+    group.world.host(1).revive();
+    group.expect_repair({2});
+    group.world.run_for(100);
+    BOOST_TEST(group.checkpoint(2) == reached);
+  }
 }
 
 BOOST_DATA_TEST_CASE(a_whole_archive_gives_a_leaf_that_nobody_has, kEngines, engine) {
