@@ -208,7 +208,7 @@ int LmdbDisk::Environment::write(std::span<const Record* const> records) {
 // Commits a transaction that changes no record. This makes LMDB overwrite its older meta page.
 int LmdbDisk::Environment::write_nothing() {
   Transaction txn(env, 0);
-  const MDB_dbi table = tables[static_cast<std::size_t>(Table::staging)];
+  const MDB_dbi table = tables[static_cast<std::size_t>(Table::meta)];  // so that the head gets a new page
   std::uint8_t none = 0;
   MDB_val key{1, &none}, value{1, &none};
   int status = txn.status();

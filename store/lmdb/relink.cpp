@@ -59,7 +59,8 @@ class Relinker {
       return true;
     };
     const auto keep_leaf = [&](const Page& leaf) {
-      const bool is_whole = intact.size() == leaf.nodes.size();
+      // A head that both meta pages share could make later damage look like a lost transaction.
+      const bool is_whole = intact.size() == leaf.nodes.size() && table != Table::meta;
       if (is_whole) is_kept_[leaf.number] = true;
       if (!intact.empty()) leaves.push_back({0, intact[0].key, {}, 0, is_whole ? leaf.number : add(true, intact)});
       tree.entries += std::exchange(intact, {}).size();

@@ -65,7 +65,6 @@ void PromiseOracle::synced(std::span<const Record> records, bool is_logged) {
 
 bool PromiseOracle::hit_data(const PageMap& map, ByteRange range) {
   damage_.is_any = true;
-  damage_.hits_promise |= damage_.was_repair_cut;  // its two heads are equal, so more damage may hide the end
   damage_.hits_meta_page |= range.begin < 2 * map.page_bytes;
   const bool is_near_promise = map.leads_to_promise(range);  // after earlier damage, another tree may claim it too
   for (const PageMap::Tree& tree : map.trees) {

@@ -27,7 +27,6 @@ class PromiseOracle {
   // The file is again what it was after so many transactions.
   void took_back(StoreFile file, std::size_t transactions);
   void forget_damage();  // the files are again what they were before it
-  void cut_start() { damage_.was_repair_cut = damage_.is_any; }
 
   // --- what a start may do
 
@@ -49,7 +48,7 @@ class PromiseOracle {
     bool is_logged = false, is_taken_back = false;
   };
   struct Damage {
-    bool is_any = false, was_repair_cut = false;
+    bool is_any = false;
     bool hits_promise = false, hits_log = false, hits_meta_page = false, goes_back = false;
     std::set<Key> values;               // promises whose values in data.mdb are hit, until they are replaced
     std::set<std::size_t> log_sectors;  // that have one wrong bit

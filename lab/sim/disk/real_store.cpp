@@ -73,7 +73,7 @@ void RealStore::note(std::string_view line) const {
 RealStore::Start RealStore::open(const StoreIdentity& identity) {
   const WorkMeter::Exemption exemption;
   Start start = try_open(identity);
-  if (start == Start::lost && undamaged_) {
+  if (start != Start::opened && !is_without_power() && undamaged_) {
     note("the damage passes");
     close(false);
     put_back(*undamaged_);
@@ -98,7 +98,6 @@ RealStore::Start RealStore::try_open(const StoreIdentity& identity) {
   if (durable_steps_ > steps) oracle_.log_may_be_gone();
   if (opened) disk_ = std::move(opened->disk);
   if (is_without_power()) {
-    oracle_.cut_start();
     context_.count("power-cut-in-start");
     return Start::postponed;
   }

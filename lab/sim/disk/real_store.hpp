@@ -38,8 +38,8 @@ class RealStore {
 
   void wipe();
   // Returns false if the process must not touch the files again, because LMDB could crash on them. To replace a whole
-  // file, the caller guarantees that the store is closed. Damage that `passes` is undone if it costs the store, unless
-  // the replica has written since. So a run can try much more.
+  // file, the caller guarantees that the store is closed. Damage that `passes` is undone if the start fails on it,
+  // unless the replica has written since. So a run can try much more.
   bool damage(FileDamage how, bool passes, Random& random);
   // The power fails in a later durable step: of a commit, a start, a repair or a stop. With 0, it is the next one.
   void cut_power(std::uint64_t skip);
