@@ -55,6 +55,9 @@ std::expected<Wal, StoreError> Wal::replay(const std::filesystem::path& director
   log.begin_generation(std::move(retained));
   log.may_append_ = false;
   if (done) done = log.catch_up();
+  if (const WalPosition last{flushed.generation, flushed.block - 1};
+      done && !log.last_ && flushed.block > 0 && log.file_.was_never_written(last))
+    return std::unexpected(log.file_.damage(last, "is missing, so that file is an old copy"));
   if (done && mode == OpenMode::read_write) done = log.check_end();
   if (done && mode == OpenMode::read_write && log.last_) {  // its sync may have failed, or never begun
     const auto last = log.file_.read(*log.last_);

@@ -136,6 +136,14 @@ std::expected<std::optional<Bytes>, StoreError> WalFile::read(WalPosition at) co
   return std::unexpected(damage(at, "is damaged, or belongs to another copy of the store"));
 }
 
+bool WalFile::was_never_written(WalPosition at) const {
+  bool is_older = false;
+  std::ignore = read_blocks(offset_of(at), 1, [&](ByteView sector, std::size_t offset) {
+    is_older |= Sector::of(sector).record.generation < at.generation && is_intact(sector, offset);
+  });
+  return is_older;
+}
+
 std::expected<void, StoreError> WalFile::check_nothing_follows(WalPosition end) const {
   WalPosition last = end;
   const auto done = read_blocks(0, 2 * blocks_per_half_, [&](ByteView sector, std::size_t offset) {

@@ -19,7 +19,9 @@
 // 6. A record is written only after the one before it is synced. So a later record after the end, or a later generation
 //    anywhere, shows that the disk has lost a synced write. The replica refuses to start then, too. A log's generations
 //    count on from the store's transactions, so this also holds if LMDB has lost the manifest.
-// 7. If a record lacks a sector that has only one wrong bit, its checksum tells which. That takes 4,096 guesses, so
+// 7. The manifest counts the blocks of the generation before. If the last of them was never written, and the present
+//    generation is empty, the log may be an old copy, and the replica refuses to start.
+// 8. If a record lacks a sector that has only one wrong bit, its checksum tells which. That takes 4,096 guesses, so
 //    other damage passes with a chance of 2^-52.
 #pragma once
 
@@ -64,6 +66,8 @@ class WalFile {
   // Returns nothing if the file proves that no record was ever synced at this position.
   std::expected<std::optional<Bytes>, StoreError> read(WalPosition at) const;
   bool has_flipped_bit() const { return corrections_ > 0; }  // read() has tried to correct a sector
+  // Whether an intact sector proves that no record of this generation has reached this block.
+  bool was_never_written(WalPosition at) const;
   // Reads the whole file, and fails if a record begins after `end`.
   std::expected<void, StoreError> check_nothing_follows(WalPosition end) const;
   StoreError damage(WalPosition at, std::string_view what) const;

@@ -90,6 +90,11 @@ void PromiseOracle::took_back(StoreFile file, std::size_t transactions) {
   damage_.is_any = damage_.hits_promise = damage_.goes_back = true;
   for (std::size_t t = transactions; t < history_.size(); ++t)
     history_[t].is_taken_back |= file == StoreFile::log ? history_[t].is_logged : !is_only_in_log(t);
+  if (file == StoreFile::data) return;
+
+  std::size_t flush = history_.size() - 1;
+  while (is_only_in_log(flush)) --flush;
+  damage_.flush_ahead_of_log = flush > transactions && is_only_in_log(flush - 1) ? flush : 0;
 }
 
 bool PromiseOracle::may_refuse(bool has_memory) const {
@@ -111,6 +116,8 @@ PromiseOracle::Promises PromiseOracle::judge(const Disk& disk) const {
     const bool may_be_ruined = damage_.hits_log && is_only_in_log(t);
     witnesses += history_[t].is_taken_back || may_be_ruined ? 0 : 1;
   }
+  if (const std::size_t flush = damage_.flush_ahead_of_log)
+    witnesses += history_[flush].is_taken_back || damage_.hits_log ? 0 : 1;
   const bool was_held = std::ranges::contains(history_, digest, &Transaction::digest);
   return was_held && witnesses <= damage_.lost_blocks ? Promises::hidden_loss : Promises::broken;
 }

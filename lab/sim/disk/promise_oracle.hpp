@@ -1,4 +1,5 @@
-// Remembers each promise that one store has synced, and what damage has hit. It shares no code with the store.
+// Remembers each promise that one store has synced, and what damage has hit. It shares no code with the store's
+// checks: it has its own reader of pages, and of an opened store it only lists the records.
 #pragma once
 
 #include <map>
@@ -50,9 +51,10 @@ class PromiseOracle {
   struct Damage {
     bool is_any = false;
     bool hits_promise = false, hits_log = false, hits_meta_page = false, goes_back = false;
-    std::set<Key> values;               // promises whose values in data.mdb are hit, until they are replaced
-    std::set<std::size_t> log_sectors;  // that have one wrong bit
-    std::size_t lost_blocks = 0;        // of the log
+    std::set<Key> values;                // promises whose values in data.mdb are hit, until they are replaced
+    std::set<std::size_t> log_sectors;   // that have one wrong bit
+    std::size_t lost_blocks = 0;         // of the log
+    std::size_t flush_ahead_of_log = 0;  // the last transaction of data.mdb, if the log lacks the one before it
   };
 
   static Rows promises_in(const Disk& disk);

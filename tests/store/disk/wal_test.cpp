@@ -147,6 +147,16 @@ BOOST_AUTO_TEST_CASE(the_two_files_must_belong_together) {
   BOOST_TEST(!restart(log, data_before_checkpoint));
 }
 
+BOOST_AUTO_TEST_CASE(a_log_that_lacks_what_was_flushed_from_it_is_an_old_copy) {
+  const Bytes old_log = file("wal");
+  commit({Table::journal, Bytes{0}, Bytes{1}});
+  commit({Table::journal, Bytes{1}, Bytes(WalFile::kFileBytes / 2)});  // too large for the log, so all is flushed
+  BOOST_TEST(restart(file("wal")) == content_of(*running.disk));
+  commit({Table::journal, Bytes{0}, Bytes{2}});
+  BOOST_TEST(!restart(old_log));
+  BOOST_TEST(!restart(empty_log));
+}
+
 BOOST_AUTO_TEST_CASE(a_start_writes_the_last_record_again_because_its_sync_may_have_failed) {
   std::filesystem::copy(scratch.store(), copy.store());
   const DiskCall last = std::exchange(log_writes, {}).back();
