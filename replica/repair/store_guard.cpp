@@ -51,6 +51,7 @@ class StoreGuard {
 
  private:
   std::filesystem::path data() const { return directory / kDataFile; }
+  std::string damage_of(const FileCheck& check) const { return found ? found->what : damage_report(directory, check); }
 
   std::expected<Inspection, StoreError> inspect() const {
     auto inspection = inspect_locked(data(), directory, volume, found);
@@ -60,7 +61,7 @@ class StoreGuard {
   std::unexpected<StoreError> refusal(const FileCheck& check, Refused why) const {
     return std::unexpected(StoreError{fmt::format(
         "{}; {}. {}: 'breakwater doctor' says how to bring it back, as does docs/operate/trouble.md, 'A lost disk'",
-        damage_report(directory, check), describe(why), kLostPromise)});
+        damage_of(check), describe(why), kLostPromise)});
   }
 
   // Runs under the store's lock, before LMDB opens the file.
@@ -127,9 +128,8 @@ class StoreGuard {
   std::expected<void, StoreError> rebuild_in_place(const Inspection& inspection) {
     const auto store = RawStore::read(data(), directory, volume, found);
     if (!store) return std::unexpected(store.error());
-    const auto needs_room = std::unexpected(
-        StoreError::transient(fmt::format("{}; its repair needs room for a copy, so free space on its disk",
-                                          damage_report(directory, inspection.check))));
+    const auto needs_room = std::unexpected(StoreError::transient(
+        fmt::format("{}; its repair needs room for a copy, so free space on its disk", damage_of(inspection.check))));
     if (store->refusal() || !store->check().is_end_known || mutant(Mutant::repair_needs_copy)) return needs_room;
     if (!lmdb::relink(store->pages(), data())) return needs_room;
     volume.on_sync();
@@ -156,7 +156,7 @@ class StoreGuard {
   }
 
   void report(const Inspection& inspection, std::string_view how) {
-    fixed.push_back(fmt::format("{}; {}, and {}", damage_report(directory, inspection.check), how,
+    fixed.push_back(fmt::format("{}; {}, and {}", damage_of(inspection.check), how,
                                 std::get<Repairable>(inspection.verdict).describe()));
   }
 };

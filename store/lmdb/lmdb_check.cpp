@@ -3,6 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <map>
+#include <set>
+
 #include "core/mutant.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/tree_walker.hpp"
@@ -53,8 +56,9 @@ class PageCheck {
   bool check_freed(const PageNode& node, ByteView list) {
     Reader in(list);
     const std::uint64_t transaction = Reader(node.key).u64(), count = in.u64();
-    if (transaction > meta_.transaction || in.failed() || in.remaining() % sizeof(std::uint64_t) != 0 ||
-        count > in.remaining() / sizeof(std::uint64_t))
+    // LMDB would hand out the pages of transaction 0 twice.
+    if (transaction == 0 || transaction > meta_.transaction || in.failed() ||
+        in.remaining() % sizeof(std::uint64_t) != 0 || count > in.remaining() / sizeof(std::uint64_t))
       return fail(fmt::format("the free list's record of transaction {} is malformed", transaction));
     for (std::uint64_t i = 0, before = kNoPage; i < count; ++i, ++check_.free_pages) {
       const std::uint64_t number = in.u64();
@@ -127,6 +131,46 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good, con
   check.is_end_known = !doubt;
   if (doubt) check.fault = doubt;
   return check;
+}
+
+std::optional<Damage> check_paths(ByteView bytes, std::span<const Record* const> records) {
+  const auto file = PageFile::open(bytes);
+  if (!file) return file.error();
+  const Meta& meta = file->newest();
+  std::map<Table, std::set<std::string_view>> unchecked;
+  for (const Record* const record : records) {
+    if (record->table != Table::leaves && record->table != Table::staging)
+      unchecked[record->table].insert(as_text(record->key));
+  }
+
+  std::optional<Damage> damage;
+  const auto stop = [&](const Fault& fault) { return !(damage = fault.what); };
+  // A value that was replaced within its transaction keeps its spare pages. But those do not begin with their numbers.
+  const auto check_count = [&](const PageNode& node, ByteView value) {
+    std::uint64_t pages = 0;
+    std::ignore = file->value(meta, node, &pages);
+    for (std::uint64_t spare = overflow_pages(value.size(), meta.page_bytes); spare < pages; ++spare) {
+      const std::uint64_t n = Reader(node.data).u64() + spare;
+      if (Reader(bytes.subspan(n * meta.page_bytes)).u64() == n) return stop({fault_at(n, "a value claims it")});
+    }
+    return true;
+  };
+  for (auto& [table, keys] : unchecked) {
+    const auto tree = find_table(*file, meta, table);
+    if (!tree) return tree.error();
+    // A walk ends after the first leaf that has none of the keys, because a deletion may merge that leaf.
+    for (bool has_more = tree->has_value(); has_more && !keys.empty() && !damage;) {
+      const std::string_view from = keys.extract(keys.begin()).value();
+      const auto goes_on = [&, is_first = true](const Page& leaf) mutable {
+        const auto beyond = keys.upper_bound(as_text(leaf.nodes.back().key));
+        const bool is_changed = std::exchange(is_first, false) || beyond != keys.begin();
+        keys.erase(keys.begin(), beyond);
+        return is_changed;
+      };
+      has_more = !TreeWalker(*file, meta).walk(**tree, name_of(table), {stop, check_count, goes_on}, as_bytes(from));
+    }
+  }
+  return damage;
 }
 
 std::vector<std::string> FileCheck::problems() const {

@@ -35,6 +35,11 @@ struct FileCheck {
 // `log` has the records of the write-ahead log. The check of the content covers the file and those together.
 FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt, const Memtable& log = {});
 
+// Checks the pages that LMDB will replace to write `records`. LMDB trusts a damaged page number or count, and would
+// free the pages of another table. The many scattered pages of Table::leaves and Table::staging are left to the
+// scrubber.
+std::optional<lmdb::Damage> check_paths(ByteView file, std::span<const Record* const> records);
+
 std::expected<std::optional<StoreHead>, lmdb::Damage> head_of(const lmdb::PageFile& file, const lmdb::Meta& meta);
 
 void encode(Writer& out, const FileCheck& check);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 
+#include <deque>
 #include <map>
 
 #include "store/damage/remains.hpp"
@@ -46,21 +47,27 @@ class Relinker {
     Tree tree;
     std::vector<PageNode> intact, leaves;  // of the present page; the nodes that lead to the leaves
     RecordSieve sieve(table);
-    const auto keep_record = [&](const PageNode& node, ByteView value) {
+    bool has_moved_value = false;
+    const auto keep_record = [&](PageNode node, ByteView value) {
+      if (table != Table::meta && (node.flags == PageNode::kIsTree || !sieve.add(node.key, value))) return true;
       std::uint64_t pages = 0;
       std::ignore = file_.value(old_, node, &pages);
-      // A count of overflow pages that is too high could claim the pages of others.
-      const bool is_exact = pages == 0 || pages == overflow_pages(value.size(), old_.page_bytes);
-      if (table != Table::meta && (!is_exact || node.flags == PageNode::kIsTree || !sieve.add(node.key, value)))
-        return true;
-      for (std::uint64_t i = 0; i < pages; ++i) is_kept_[Reader(node.data).u64() + i] = true;
+      if (pages == 0 || pages == overflow_pages(value.size(), old_.page_bytes)) {
+        for (std::uint64_t i = 0; i < pages; ++i) is_kept_[Reader(node.data).u64() + i] = true;
+      } else {  // a count that is too high could claim the pages of others
+        pages = overflow_pages(value.size(), old_.page_bytes);
+        node.data = moved_values_.emplace_back(Writer().u64(next_page()).take());
+        added.append_range(encode_overflow(next_page(), value, old_.page_bytes));
+        has_moved_value = true;
+      }
       tree.overflow_pages += pages;
       intact.push_back(node);
       return true;
     };
     const auto keep_leaf = [&](const Page& leaf) {
       // A head that both meta pages share could make later damage look like a lost transaction.
-      const bool is_whole = intact.size() == leaf.nodes.size() && table != Table::meta;
+      const bool is_whole =
+          !std::exchange(has_moved_value, false) && intact.size() == leaf.nodes.size() && table != Table::meta;
       if (is_whole) is_kept_[leaf.number] = true;
       if (!intact.empty()) leaves.push_back({0, intact[0].key, {}, 0, is_whole ? leaf.number : add(true, intact)});
       tree.entries += std::exchange(intact, {}).size();
@@ -108,7 +115,8 @@ class Relinker {
 
   const PageFile& file_;
   const Meta& old_;
-  std::vector<bool> is_kept_;  // of the old pages
+  std::deque<Bytes> moved_values_;  // the numbers of their new pages
+  std::vector<bool> is_kept_;       // of the old pages
 };
 
 }  // namespace

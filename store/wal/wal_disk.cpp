@@ -12,6 +12,8 @@
 #include "core/mutant.hpp"
 #include "store/head.hpp"
 #include "store/layout.hpp"
+#include "store/lmdb/lmdb_check.hpp"
+#include "store/lmdb/mapped_file.hpp"
 
 namespace breakwater {
 
@@ -66,11 +68,10 @@ WalDisk::~WalDisk() {
 // --- writing
 
 std::expected<void, StoreError> WalDisk::start_log() {
-  wants_log_ = true;
-  if (log_) {
-    if (auto flushed = flush({}); !flushed && !flushed.error().no_space) return flushed;
-    if (log_) return {};
-  }
+  const auto flushed = log_ ? flush({}) : std::expected<void, StoreError>();
+  is_running_ = true;
+  if (!flushed && !flushed.error().no_space) return flushed;
+  if (log_) return {};
   if (volume_.free_bytes(lmdb_->path()) < kMinFreeBytes) return {};
   auto log = Wal::create(lmdb_->path(), flushed_transactions(), volume_);
   if (!log && log.error().no_space) return {};
@@ -87,8 +88,9 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
   auto done = write(records);
   if (done) done = check_in_place();  // after the sync, to cover the whole commit
   has_failed_ = !done && !done.error().no_space;
-  for (const Record& record : done&& promises_ ? records : std::span<const Record>())
-    remember(record.table, record.key, record.value);
+  if (done && promises_) {
+    for (const Record& record : records) remember(record.table, record.key, record.value);
+  }
   if (done && on_commit) on_commit(std::chrono::steady_clock::now() - begun);
   return done;
 }
@@ -104,26 +106,33 @@ std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) 
     own_log_.reset();  // reserved space can still run out, with copy-on-write or a lowered limit
   }
   auto flushed = flush(records);
-  if (flushed && is_checkpoint(records) && wants_log_ && !log_) static_cast<void>(start_log());  // a log is optional
+  if (flushed && is_checkpoint(records) && is_running_ && !log_) static_cast<void>(start_log());  // a log is optional
   return flushed;
 }
 
 // Commits the log's records and `records` to LMDB. A log that we created starts afresh; a replayed one is deleted.
 std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
-  if (!log_) return lmdb_->commit(records).transform(volume_.on_sync);
+  std::vector<const Record*> all;
+  const auto commit_all = [&]() -> std::expected<void, StoreError> {
+    for (const Record& record : records) all.push_back(&record);
+    const auto file = is_running_ ? MappedFile::open(lmdb_->path() / kDataFile) : std::nullopt;
+    const auto damage = file ? check_paths(file->bytes(), all) : std::nullopt;
+    if (!damage) return lmdb_->commit_all(all).transform(volume_.on_sync);
+    if (auto in_place = lmdb_->check_in_place(); !in_place) return in_place;
+    return std::unexpected(StoreError::damage(fmt::format("{} is damaged: {}", where(), *damage)));
+  };
+  if (!log_) return commit_all();
   // Votes stay in the log only at a checkpoint, because they are erased soon after one, and then need not reach LMDB.
   Memtable retained = own_log_ && is_checkpoint(records) ? log_->votes_to_retain(records) : Memtable();
   const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
-  std::vector<const Record*> all{&manifest};
+  all.push_back(&manifest);
   for (const RecordPtr& record : log_->memtable()) {
     if (!retained.contains(record)) all.push_back(record.get());
   }
-  for (const Record& record : records) all.push_back(&record);
-  if (auto done = lmdb_->commit_all(all); !done) {
+  if (auto done = commit_all(); !done) {
     if (!done.error().no_space) own_log_.reset();  // LMDB may be ahead of the memtable now, so never flush again
     return done;
   }
-  volume_.on_sync();
   if (own_log_) {
     log_->begin_generation(std::move(retained));
   } else {

@@ -69,8 +69,8 @@ class WalDisk final : public Disk {
   const Volume volume_;
   mutable std::optional<Wal> log_;
   mutable std::optional<Bytes> manifest_;  // LMDB's record that names the log, as of the replay of `log_`
-  bool wants_log_ = false;
-  std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
+  bool is_running_ = false;                // since start_log(). Before that, the whole file has just been checked
+  std::optional<FileIdentity> own_log_;    // set if this process has created `log_`, and so may append to it
   bool has_failed_ = false;
   std::optional<Memtable> promises_;
   mutable std::chrono::nanoseconds log_modified_{};  // the log's modification time after our last write

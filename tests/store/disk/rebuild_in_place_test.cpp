@@ -72,6 +72,46 @@ BOOST_AUTO_TEST_CASE(it_gives_what_a_copy_gives) {
   BOOST_TEST(repairs > 0u);
 }
 
+// Each flip makes LMDB free a page that is not the archive's, or abort, when the oldest slots expire.
+BOOST_AUTO_TEST_CASE(damage_on_the_way_to_old_slots_is_repaired_before_lmdb_spreads_it) {
+  const StoreImage sound = killed_store();
+  std::vector<Record> expiry{{Table::staging, Bytes{1}, Bytes{1}}};
+  for (std::uint64_t n = 1; n <= 30; ++n)
+    expiry.push_back({Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
+  for (const std::string_view field : {"child", "own number", "count of overflow pages"}) {
+    const StoreDirectory directory;
+    for (const StoreFile file : {StoreFile::data, StoreFile::log}) directory.replace(file, sound.of(file));
+    TrustedStore open = open_trusted(directory.path(), kOwner, {}, {}, volume_with(UINTMAX_MAX)).value();
+    BOOST_REQUIRE(open.store.commit(std::array{Record{Table::journal, Bytes{2}, to_bytes("a later vote")}}));
+    const Bytes data = directory.read(StoreFile::data).bytes;
+    const PageMap map = map_pages(data);
+    const PageMap::Tree& archive = *std::ranges::find(map.trees, "archive", &PageMap::Tree::name);
+    const std::size_t root = archive.pages[0].begin;
+    const std::size_t at = field == "child"        ? root + data[root + 18] + 256uz * data[root + 19]
+                           : field == "own number" ? archive.pages[1].begin
+                                                   : archive.nodes[19].value.begin - 4;
+    directory.overwrite(StoreFile::data, at, Bytes{static_cast<std::uint8_t>(data[at] ^ 8)});
+
+    const auto expired = open.store.commit(expiry);
+    BOOST_REQUIRE(!expired && expired.error().is_damage, field);
+    const FoundDamage found{expired.error().message, open.disk->abandon()};
+    open.disk = nullptr;
+    open = open_trusted(directory.path(), kOwner, {}, found, volume_with(0)).value();
+    BOOST_TEST(open.store.get(Table::journal, Bytes{2}).value().has_value());
+    BOOST_TEST(open.store.commit(expiry).has_value());
+    open.disk = nullptr;
+    BOOST_TEST(!inspect_store(directory.path(), volume_with(0)).value().is_damaged(), field);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_free_list_of_transaction_zero_is_damage) {
+  Bytes data = killed_store().data.bytes;
+  const PageMap map = map_pages(data);
+  const ByteRange key = std::ranges::find(map.trees, "free list", &PageMap::Tree::name)->nodes[0].key;
+  std::fill_n(&data[key.begin], key.size(), 0);
+  BOOST_TEST(check_file(data).fault.value_or("").contains("transaction 0"));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
