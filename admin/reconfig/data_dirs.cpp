@@ -80,10 +80,10 @@ std::optional<std::string> activity_of_member(const ClusterDir& cluster, Replica
   return report && report->role == ReplicaRole::repairing ? "repairs its store" : "runs";
 }
 
-// Whether the member can vote again only after a change. Of another host, that is known only for a vacant member.
-bool is_lost_member(const ClusterDir& cluster, const Member& member) {
+// Whether the member may need a change to vote again. If its directory is not here, only an answer shows otherwise.
+bool may_be_lost(const ClusterDir& cluster, const Member& member) {
   if (member.is_vacant()) return true;
-  if (!has_local_data_dir(cluster, member)) return false;
+  if (!has_local_data_dir(cluster, member)) return !is_listening(member);
   if (has_lost_keys_or_store(cluster, member)) return true;
   return !is_running(cluster, member.id) && is_refused_at_start(cluster, member.id);
 }
@@ -92,13 +92,13 @@ bool is_lost_member(const ClusterDir& cluster, const Member& member) {
 void expect_quorum_without(const ClusterDir& cluster, ReplicaId id) {
   std::set<ReplicaId> lost;
   for (const auto& [other, member] : cluster.config.replicas) {
-    if (other != id && is_lost_member(cluster, member)) lost.insert(other);
+    if (other != id && may_be_lost(cluster, member)) lost.insert(other);
   }
   const Quorums quorums = cluster.quorums();
   if (lost.empty() || quorums.n - lost.size() > quorums.quorum || is_refused_at_start(cluster, id)) return;
   throw UserError(
       fmt::format("replica {} has its keys and a store to start from, and the group has no quorum without it, because "
-                  "{} cannot vote; check the id, and start this replica. Nothing was changed",
+                  "it cannot count on {}; check the id, and start the group. Nothing was changed",
                   id.value, named_replicas(lost)));
 }
 }  // namespace
@@ -158,12 +158,12 @@ void expect_no_sound_member(const ClusterDir& cluster, ReplicaId id, const std::
 }
 
 // Erases the keys before the store: a store without keys cannot vote, but keys without their store might vote twice.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
-                                                    const std::set<ReplicaId>& faulty) {
+void clear_data_dir(const ClusterDir& cluster, ReplicaId id, std::ostream& progress,
+                    const std::set<ReplicaId>& faulty) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   KeyFiles keys = keys_to_change(cluster, data_dir);
   const std::filesystem::path store = data_dir / "store";
-  if (!std::filesystem::exists(data_dir)) return std::nullopt;
+  if (!std::filesystem::exists(data_dir)) return;
   if (::access(store.c_str(), W_OK) != 0 && errno != ENOENT)
     throw UserError(
         fmt::format("{} cannot be changed, so nothing was erased; {}", store.string(), fix_for_errno(errno)));
@@ -181,16 +181,18 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   for (const char* const file : {kDataFile, kLockFile, kWalFile}) std::filesystem::remove(store / file);
   static_cast<void>(sync_directory(store));
   clear_write_failure(store);
-  return former_dir;
+  if (former_dir)
+    progress << "the old store of replica " << id.value << " is now " << former_dir->string() << std::endl;
 }
 
-Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost) {
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost,
+                       std::ostream& progress) {
   const std::string name = fmt::format("replica {}", id.value);
   const Member* const present = cluster.config.member(id);
   if (address.empty() && present == nullptr)
-    throw UserError(name + " is not a member yet; say where it will listen, with --host");
+    throw UserError(name + " is not a member yet; check the id, or say where it will listen, with --host");
   Member member = address.empty() ? *present : address_of(cluster, id, address, "--host");
-  if (is_lost) clear_data_dir(cluster, id);
+  if (is_lost) clear_data_dir(cluster, id, progress);
   KeyFiles files(cluster.replica_dir(id));
   if (const std::optional<SecretKeys> current = files.current()) {
     if (is_running(cluster, id) || (present != nullptr && present->keys() == current->public_keys())) {

@@ -21,17 +21,18 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
 // `faulty` has the members that the group has shown to lie or to take no part.
 void expect_no_sound_member(const ClusterDir& cluster, ReplicaId id, const std::set<ReplicaId>& faulty);
 
-// Stops the replica, erases its keys and puts its store aside, unless expect_no_sound_member() throws. Returns the
-// store's new directory, if it had a store.
-std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id,
-                                                    const std::set<ReplicaId>& faulty = {});
+// Stops the replica, erases its keys and puts its store aside, unless expect_no_sound_member() throws. It tells
+// `progress` where the store has gone.
+void clear_data_dir(const ClusterDir& cluster, ReplicaId id, std::ostream& progress,
+                    const std::set<ReplicaId>& faulty = {});
 
 // A store is blank if it was made with a key, and no replica has run on it.
 bool has_blank_store(const ClusterDir& cluster, ReplicaId id);
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
 
 // Runs on the replica's host: makes the keys for its request to join. An empty `address` keeps the present HOST:PORT.
-Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost,
+                       std::ostream& progress);
 
 // Like prepare_request(), for a group that does not exist yet; `dir` will be the cluster directory. It keeps the keys
 // of an earlier call. A root process continues as the owner of `dir`.

@@ -348,9 +348,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft, const std::
     // Erase nothing until the group has really decided a slot: a Byzantine member may only claim that it votes.
     if (was_used) session.request(ReadinessCheck{});
     if (session.chain().latest().name != draft.ends) throw refused(kSupersededMessage);
-    if (const auto former_dir = was_used ? clear_data_dir(cluster, id, faulty) : std::nullopt) {
-      session.progress() << "the old store of replica " << id.value << " is now " << former_dir->string() << std::endl;
-    }
+    if (was_used) clear_data_dir(cluster, id, session.progress(), faulty);
     member.set_keys(newcomer_keys(cluster, id));
   }
 }

@@ -1,4 +1,6 @@
 // group: changes the group's members, engine and settings. Each change ends one configuration and begins the next.
+#include <iostream>
+
 #include "admin/reconfig/client_change.hpp"
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/group_change.hpp"
@@ -163,7 +165,7 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
     const auto of_first_start = weakly_canonical(cluster.replica_dir(ReplicaId(a.id)) += ".request");
     const bool is_of_first_start = weakly_canonical(std::filesystem::absolute(a.file)) == of_first_start;
     if (!is_of_first_start) or_throw(can_write_new_file(a.file));
-    const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
+    const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost, std::cerr);
     write_request(a.file, cluster.id(), made, is_of_first_start);
     options.printer().print(request_result(a, made));
   });

@@ -50,6 +50,8 @@ class DataDirs(ClusterTest):
         self.cluster.reserve(1)
         self.cluster.stop()
         self.assertIn("no quorum without it", self.cluster.run(*request, 1, expect=2).stderr)
+        shutil.rmtree(self.cluster.replica_dir(2))
+        self.assertIn("no quorum without it", self.cluster.run(*request, 1, expect=2).stderr)
         self.assertEqual(key.read_text(), before)
         self.assertEqual(list(self.cluster.dir.glob("replica-*/store.former*")), [])
         self.cluster.run(*request, 2)
