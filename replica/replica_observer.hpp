@@ -21,7 +21,7 @@ class ReplicaObserver {
   // A new engine has read the journal, or this observer was just added. It is not called without a configuration.
   virtual void on_start(const ChainEntry&, std::uint64_t /*transactions*/, SequenceNumber /*executed*/) {}
 
-  // Replica::admit() has admitted or refused a message, and knows whose channel the message came over.
+  // Participant::admit() has admitted or refused a message, and knows whose channel the message came over.
   virtual void on_arrival(ReplicaId /*from*/, const Message&, std::optional<RejectReason>) {}
   // The authenticator or the engine has rejected a message that was admitted.
   virtual void on_refusal(const Message&, RejectReason) {}

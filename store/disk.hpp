@@ -1,5 +1,5 @@
 // The interface of a durable disk: ordered tables and synced transactions. Production uses a write-ahead log and
-// LMDB (store/wal/wal_disk.hpp); the simulator uses memory.
+// LMDB (store/wal/wal_disk.hpp); most runs of the simulator use memory.
 #pragma once
 
 #include <expected>

@@ -99,7 +99,7 @@ CommandResult check(const GlobalOptions& options, const StoreArguments& argument
   for (const std::string& line : problems) text.add("DAMAGED: {}", printable(line));
   if (problems.empty()) text.add("sound");
   else if (is_fixed) text.add("damaged, but its promises are whole: start the replica, and it repairs the rest");
-  else text.add("damaged: this replica must not vote with this store");
+  else text.add("damaged: this replica must not vote with this store; 'breakwater doctor' says how to bring it back");
   return {json, text, problems.empty() ? kDone : kRefused};
 }
 

@@ -1,4 +1,4 @@
-// Opens a replica's store for writing. It changes nothing before the verdict (replica/repair/inspection.hpp).
+// Opens a replica's store for writing. It changes no record before the verdict (replica/repair/inspection.hpp).
 //
 // A replica exits after a failed sync. In the log, only the last record can be in doubt, so every start writes that
 // record again and syncs it. After a failure in LMDB, the replica creates the marker file `store.doubtful`. At the next

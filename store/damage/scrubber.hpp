@@ -5,7 +5,7 @@
 // missing or outdated, as after a lost write, shows at a start, or in a table that does not change during the pass,
 // unless that is the journal. LMDB's free list is checked only at a start.
 //
-// The scrubber judges nothing. The replica ends its run, and takes the damage to inspect_store() with its memory.
+// The scrubber judges nothing. The replica ends its run, and takes the damage and its memory to the verdict.
 #pragma once
 
 #include <chrono>

@@ -83,8 +83,8 @@ class Reconfigurator {
   // founding member: the caller must then find out whether the group is new. An error is one line.
   static std::expected<std::unique_ptr<Reconfigurator>, StoreError> recover(Parts parts, Chain known);
 
-  // Returns the replica, which is the same object in every configuration. It takes all input except the messages below.
-  // Call tick() and run() on the reconfigurator, not on the replica.
+  // The participant is the same object in every configuration. It takes all input except the messages below. Call
+  // tick() and run() on the reconfigurator, not on the participant.
   Participant& participant() const { return *participant_; }
   // The same object with its state. Null if the store has losses: the participant is then a Repairer.
   Replica* replica() const { return replica_; }

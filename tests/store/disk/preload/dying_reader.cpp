@@ -9,7 +9,7 @@
 extern "C" int mdb_env_create(void** env) {
   char name[16] = {};
   ::prctl(PR_GET_NAME, name);
-  if (std::string_view(name) == "bw-store-check") std::raise(SIGBUS);  // store/wal/store_guard.cpp
+  if (std::string_view(name) == "bw-store-check") std::raise(SIGBUS);  // replica/repair/inspection.cpp
   static const auto real = reinterpret_cast<int (*)(void**)>(::dlsym(RTLD_NEXT, "mdb_env_create"));
   return real(env);
 }
