@@ -14,7 +14,7 @@ std::string Repairable::describe() const {
 std::string_view describe(Refused why) {
   switch (why) {
     case Refused::unknown_end: return "it is not known which transaction was its last";
-    case Refused::old_copy: return "put the newest data.mdb back, if you have it";
+    case Refused::old_copy: return "put the newest data.mdb back, or use 'breakwater group change --replace ID'";
     case Refused::damaged_meta: return "its table meta is not whole";
     case Refused::damaged_journal: return "its journal is not whole";
     case Refused::unknown_last_slot: return "it is not known which slot was its last";

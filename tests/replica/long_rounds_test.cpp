@@ -25,8 +25,9 @@ void step_in_one_round(const sim::Cluster& world, sim::Host& host, const Inputs&
   host.ask([&](Reconfigurator& process) {
     for (const auto& [rank, input] : inputs) {
       const auto& [from, frame] = input;
-      const auto admitted = process.replica().admit(decode_message(engine.configuration, frame, from).value(), from);
-      if (admitted) process.replica().step(authenticator->authenticate(*admitted, from));
+      const auto admitted =
+          process.participant().admit(decode_message(engine.configuration, frame, from).value(), from);
+      if (admitted) process.participant().step(authenticator->authenticate(*admitted, from));
     }
   });
 }

@@ -95,7 +95,7 @@ class Repair(UsedStoresTest):
     def test_a_store_that_can_be_repaired_is_not_given_up_if_the_group_needs_it(self):
         self.spoil(0, VOYAGE.encode(), "leaves")
         self.spoil_promise(1)
-        self.assertIn("replica 1 cannot vote", self.request_as_lost(0, expect=2))
+        self.assertIn("cannot count on replica 1", self.request_as_lost(0, expect=2))
         self.request_as_lost(1, expect=0)
 
     def test_without_a_quorum_the_doctor_advises_a_restore(self):

@@ -143,7 +143,8 @@ BOOST_DATA_TEST_CASE(a_slow_donor_does_not_keep_a_replica_from_voting, kEngines,
   group.world.run_for(2500);
   BOOST_TEST(group.world.host(2).is_repairing());
   group.world.run_for(1500);
-  BOOST_TEST((group.world.host(2).is_up() && !group.world.host(2).is_repairing()));
+  BOOST_REQUIRE(group.world.host(2).is_up());
+  BOOST_TEST(!group.world.host(2).is_repairing());
 }
 
 BOOST_DATA_TEST_CASE(a_second_damage_adds_no_slot_that_the_replica_never_had, kEngines, engine) {
@@ -152,11 +153,11 @@ BOOST_DATA_TEST_CASE(a_second_damage_adds_no_slot_that_the_replica_never_had, kE
   const SequenceNumber last = *sequence_of_key(group.world.host(2).disk().last_key(Table::archive).value().value());
   group.spoil(2, Table::archive, sequence_key(last));
   group.world.host(2).revive();
-  group.world.run_for(100);
+  group.world.run_for(100);  // it gives that slot up, and cannot decide it again alone
   for (const std::uint64_t slot : {std::uint64_t{1}, last.value - 1})
     group.spoil(2, Table::archive, sequence_key(SequenceNumber(slot)));
   group.world.host(2).revive();
-  BOOST_TEST(group.world.host(2).participant().executed() == last);
+  BOOST_TEST(group.world.host(2).participant().executed().next() == last);
   for (const std::uint32_t id : group.all()) group.world.host(id).revive();
   group.expect_repair({2});
 }

@@ -224,7 +224,9 @@ void flip_each_bit(const std::string& engine) {
     Flipper flipper(stage);
     const std::vector<Target> targets = targets_in(stage.files);
     const std::optional<std::size_t> unflipped = flipper.flip(targets[0], 0, true);
-    BOOST_REQUIRE(unflipped && (unflipped == kRefused) == stage.is_refused, stage.name);
+    BOOST_REQUIRE(unflipped.has_value(), stage.name);
+    const bool is_refused = unflipped == kRefused;
+    BOOST_REQUIRE(is_refused == stage.is_refused, stage.name);
 
     std::array<std::size_t, std::variant_size_v<Verdict>> counts{};
     std::size_t flips = 0, unsafe = 0;

@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(it_gives_what_a_copy_gives) {
       BOOST_REQUIRE(open, "seed " << seed << ": " << (open ? "" : open.error().message));
       contents.insert(disk_tests::content_of(*open->disk));
       repairs += repair_history_of(open->store).repairs;
-      BOOST_TEST((free_bytes > 0 || directory.read(StoreFile::data).inode == inode));
+      if (free_bytes == 0) BOOST_TEST(directory.read(StoreFile::data).inode == inode);
       for (std::uint8_t n = 0; n < 3; ++n)  // these reuse the pages that the repair has freed
         BOOST_REQUIRE(open->store.commit(std::array{Record{Table::staging, Bytes{n}, Bytes(20'000, n)}}));
       open->disk = nullptr;
@@ -93,7 +93,8 @@ BOOST_AUTO_TEST_CASE(damage_on_the_way_to_old_slots_is_repaired_before_lmdb_spre
     directory.overwrite(StoreFile::data, at, Bytes{static_cast<std::uint8_t>(data[at] ^ 8)});
 
     const auto expired = open.store.commit(expiry);
-    BOOST_REQUIRE(!expired && expired.error().is_damage, field);
+    BOOST_REQUIRE(!expired, field);
+    BOOST_TEST(expired.error().is_damage, field);
     const FoundDamage found{expired.error().message, open.disk->abandon()};
     open.disk = nullptr;
     open = open_trusted(directory.path(), kOwner, {}, found, volume_with(0)).value();
