@@ -60,7 +60,7 @@
   X(not_found_is_absent, any, disk_seeds, "a record that damage hides counts as one that does not exist")    \
   X(old_copy_rebuilt, any, disk_seeds, "an old data.mdb is rebuilt, and only then compared with its log")    \
   X(repair_needs_copy, any, disk_seeds, "a repair waits for room for a copy of the store")                   \
-  X(slots_renew_patience, any, disk_seeds, "each slot that a donor sends makes a repair wait anew")          \
+  X(slots_renew_patience, any, test, "each slot that a donor sends makes a repair wait anew")                \
   X(waits_for_own_slot, any, disk_seeds, "a repair waits for a slot that the journals can decide again")     \
   X(garbage_is_a_log, any, disk_seeds, "any two equal sectors of a log name a generation")                   \
   X(damaged_sum_subtracted, any, disk_seeds, "a replaced record's damaged checksum leaves the store's head") \

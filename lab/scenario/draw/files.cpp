@@ -42,6 +42,11 @@ void draw_file_faults(Draft& draft) {
   Random& random = draft.random;
   o.real_stores = true;
   if (!draft.one_in(32)) o.log_blocks = 8u << random.below(4);
+  if (draft.one_in(2)) {  // with the product's rare checkpoints, a log is flushed mostly because it is full
+    o.checkpoint_interval = ProtocolSettings().checkpoint_interval;
+    o.log_window = ProtocolSettings().log_window;
+    o.archive_retention.reset();
+  }
 
   const std::vector<FileDamage> ways = draw_ways(random);
   // A group that has lost too many stores shows only safety, and its lost replicas show nothing more.

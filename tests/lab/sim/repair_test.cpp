@@ -3,86 +3,15 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/cluster/cluster.hpp"
-#include "replica/leaf_keys.hpp"
-#include "replica/reconfig/codec/codec.hpp"
 #include "replica/reconfig/messages.hpp"
-#include "store/repair.hpp"
-#include "tests/support/assertions.hpp"
+#include "tests/support/repairing_group.hpp"
 
 namespace breakwater::sim::repair_test {
 namespace {
 
 const std::vector<std::string> kEngines{"pbft", "raft"};
 
-// Its archives no longer begin with slot 1, unless `keeps_all_slots`, so only peers can give a leaf back.
-struct Group {
-  explicit Group(const std::string& engine, bool keeps_all_slots = false) : world(options_of(engine, keeps_all_slots)) {
-    work(70);
-    digest = world.host(0).replica().state_digest();
-  }
-
-  static ClusterOptions options_of(const std::string& engine, bool keeps_all_slots) {
-    ClusterOptions options;
-    options.engine = engine;
-    options.replicas = find_engine(engine)->min_replicas;
-    options.checkpoint_interval = 8;
-    options.log_window = 16;
-    if (!keeps_all_slots) options.archive_retention = 50;
-    return options;
-  }
-
-  void work(int slots) {
-    for (int slot = 0; slot < slots; ++slot) {
-      world.clients().submit(1, booking::Cancel{"booking-" + std::to_string(world.now_ms())});
-      BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 60'000));
-    }
-    world.run_for(1000);
-  }
-  // The time's leaf changes with each slot.
-  void spoil_time(std::uint32_t id) { spoil(id, Table::leaves, stored_leaf_key(kTimeKey)); }
-  void spoil(std::uint32_t id, Table table, ByteView key) {
-    if (world.host(id).is_up()) world.host(id).crash();
-    BOOST_REQUIRE(world.host(id).disk().damage(table, key, kChecksumBytes, 1));
-  }
-  Bytes key_in(std::uint32_t id, Table table, std::size_t position) {
-    Bytes found;
-    std::ignore = world.host(id).disk().scan(table, {}, [&](ByteView key, ByteView) {
-      found.assign(key.begin(), key.end());
-      return position-- > 0;
-    });
-    return found;
-  }
-  SequenceNumber checkpoint(std::uint32_t id) {
-    return checkpoint_of(Store::open_any(world.host(id).disk()).value()).value();
-  }
-
-  // The store stays sound, as if the replica had computed this value.
-  void rewrite(std::uint32_t id, Table table, const Bytes& key, const std::function<Bytes(const Bytes&)>& change) {
-    Store store = Store::open_any(world.host(id).disk()).value();
-    BOOST_REQUIRE(store.commit(std::vector<Record>{{table, key, change(store.get(table, key).value().value())}}));
-  }
-
-  // Starts these replicas, and waits until all that run are whole and agree.
-  void expect_repair(const std::vector<std::uint32_t>& ids) {
-    for (const std::uint32_t id : ids) world.host(id).revive();
-    const auto is_whole = [&](std::uint32_t id) {
-      return world.host(id).is_up() && !world.host(id).is_repairing() &&
-             world.host(id).replica().state_digest() == digest;
-    };
-    BOOST_REQUIRE(world.run_until([&] { return std::ranges::all_of(ids, is_whole); }, 20'000));
-    for (const std::uint32_t id : ids) BOOST_TEST(check_content(world.host(id).disk()).value().sound());
-    BOOST_TEST(world.violation() == "");
-  }
-  std::vector<std::uint32_t> all() {
-    std::vector<std::uint32_t> ids(world.host_count());
-    std::iota(ids.begin(), ids.end(), 0);
-    return ids;
-  }
-
-  Cluster world;
-  Digest digest;
-};
+using Group = RepairingGroup;
 
 BOOST_AUTO_TEST_SUITE(repair)
 
@@ -122,29 +51,6 @@ BOOST_DATA_TEST_CASE(the_journals_give_back_the_slots_that_no_archive_has, kEngi
     group.expect_repair(group.all());
     group.work(10);
   }
-}
-
-BOOST_DATA_TEST_CASE(a_slow_donor_does_not_keep_a_replica_from_voting, kEngines, engine) {
-  Group group(engine, true);
-  for (std::uint64_t slot = 1; slot <= 60; ++slot) group.spoil(2, Table::archive, sequence_key(SequenceNumber(slot)));
-  group.world.host(2).revive();
-  std::uint64_t sent_at = 0;
-  for (const std::uint32_t id : group.all()) {
-    group.world.host(id).tamper = [&](ByteView frame) -> std::optional<Bytes> {
-      auto body = is_chain_frame(frame) ? decode_chain_frame(frame) : std::unexpected(RejectReason::bad_structure);
-      auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
-      if (answer == nullptr || !answer->slots || answer->slots->empty()) return std::nullopt;
-      const bool is_due = group.world.now_ms() >= sent_at + 1000;
-      if (is_due) sent_at = group.world.now_ms();
-      answer->slots->resize(is_due ? 1 : 0);
-      return encode_chain_frame(*body);
-    };
-  }
-  group.world.run_for(2500);
-  BOOST_TEST(group.world.host(2).is_repairing());
-  group.world.run_for(1500);
-  BOOST_REQUIRE(group.world.host(2).is_up());
-  BOOST_TEST(!group.world.host(2).is_repairing());
 }
 
 BOOST_DATA_TEST_CASE(a_second_damage_adds_no_slot_that_the_replica_never_had, kEngines, engine) {
