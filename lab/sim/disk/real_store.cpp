@@ -101,6 +101,11 @@ RealStore::Start RealStore::try_open(const StoreIdentity& identity) {
     context_.count("power-cut-in-start");
     return Start::postponed;
   }
+  if (opened && opened->store.is_empty() && !opened->store.was_blank()) {  // the program takes it for a lost store
+    if (!oracle_.may_refuse(false)) violate("whole-store-starts", "finds its store empty");
+    context_.count("store-refused");
+    return Start::lost;
+  }
   if (opened) {
     for (const std::string& line : opened->fixed) note(line);
     const Start start = judge_start(*disk_);
