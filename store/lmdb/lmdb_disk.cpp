@@ -19,6 +19,7 @@
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/head.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
@@ -208,9 +209,9 @@ int LmdbDisk::Environment::write(std::span<const Record* const> records) {
 // Commits a transaction that changes no record. This makes LMDB overwrite its older meta page.
 int LmdbDisk::Environment::write_nothing() {
   Transaction txn(env, 0);
-  const MDB_dbi table = tables[static_cast<std::size_t>(Table::meta)];  // so that the head gets a new page
-  std::uint8_t none = 0;
-  MDB_val key{1, &none}, value{1, &none};
+  const MDB_dbi table = tables[static_cast<std::size_t>(Table::meta)];
+  const Bytes beside_head = Writer().raw(head_key()).u8(0).take();  // so that the head gets a new page
+  MDB_val key = view_of(beside_head), value = key;
   int status = txn.status();
   if (status == 0) status = mdb_put(txn.get(), table, &key, &value, 0);
   if (status == 0) status = mdb_del(txn.get(), table, &key, nullptr);

@@ -126,6 +126,10 @@ std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) 
   Memtable retained = own_log_ && is_checkpoint(records) ? log_->votes_to_retain(records) : Memtable();
   const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
   all.push_back(&manifest);
+  // A head that both meta pages share would make later damage look like a lost transaction.
+  const Record head{Table::meta, head_key(),
+                    records.empty() ? lmdb_->get(Table::meta, head_key()).value_or(std::nullopt) : std::nullopt};
+  if (head.value) all.push_back(&head);
   for (const RecordPtr& record : log_->memtable()) {
     if (!retained.contains(record)) all.push_back(record.get());
   }

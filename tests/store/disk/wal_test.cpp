@@ -236,6 +236,17 @@ BOOST_AUTO_TEST_CASE(a_root_that_leads_to_the_older_tree_is_refused) {
   BOOST_TEST(!open_trusted(copy.store(), running.store.identity()).has_value());
 }
 
+// The stop erases only the manifest, which is on another page than the head.
+BOOST_AUTO_TEST_CASE(a_stop_after_a_flush_leaves_a_store_that_can_be_repaired) {
+  for (std::uint8_t n = 0; n < 20; ++n) commit({Table::meta, Bytes{'m', n}, Bytes(1000)});
+  commit({Table::evidence, to_bytes("a proof"), Bytes(WalFile::kFileBytes / 2)});  // too large for the log
+  running.disk = nullptr;
+  Bytes data = file("data.mdb");
+  data.at(as_text(data).find("a proof") / 4096 * 4096) ^= 1;  // its page's own number
+  write_to_file(scratch.store() / "data.mdb", data);
+  BOOST_TEST(std::holds_alternative<Repairable>(inspect_store(scratch.store()).value().verdict));
+}
+
 BOOST_AUTO_TEST_CASE(a_damaged_key_of_the_manifest_does_not_mean_that_there_is_no_log) {
   commit({Table::evidence, to_bytes("a proof"), Bytes{1}});
   commit(
