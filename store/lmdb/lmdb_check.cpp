@@ -39,7 +39,7 @@ class PageCheck {
     return false;
   }
   bool walk(const Tree& tree, std::string_view name, std::function<bool(const PageNode&, ByteView)> record) {
-    return walker_.walk(tree, name, {[this](const Fault& fault) { return fail(fault.what); }, std::move(record)});
+    return walker_.walk(tree, name, {[this](const TreeFault& fault) { return fail(fault.what); }, std::move(record)});
   }
 
   bool check_table(const PageNode& node, ByteView) {
@@ -144,7 +144,7 @@ std::optional<Damage> check_paths(ByteView bytes, std::span<const Record* const>
   }
 
   std::optional<Damage> damage;
-  const auto stop = [&](const Fault& fault) { return !(damage = fault.what); };
+  const auto stop = [&](const TreeFault& fault) { return !(damage = fault.what); };
   // A value that was replaced within its transaction keeps its spare pages. But those do not begin with their numbers.
   const auto check_count = [&](const PageNode& node, ByteView value) {
     std::uint64_t pages = 0;

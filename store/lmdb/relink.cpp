@@ -27,6 +27,7 @@ class Relinker {
       trees[name_of(static_cast<Table>(t))] = encode(*tree);
     }
     std::vector<PageNode> tables;
+    tables.reserve(trees.size());
     for (const auto& [name, tree] : trees) tables.push_back({PageNode::kIsTree, as_bytes(name), tree, Tree::kSize, 0});
     const Tree main{.depth = 1, .leaf_pages = 1, .entries = kTableCount, .root = add(true, tables)};
     const Tree free = add_free_list();
@@ -73,7 +74,7 @@ class Relinker {
       tree.entries += std::exchange(intact, {}).size();
       return true;
     };
-    const TreeVisitor visitor{[&](const Fault&) { return table != Table::meta; }, keep_record, keep_leaf};
+    const TreeVisitor visitor{[&](const TreeFault&) { return table != Table::meta; }, keep_record, keep_leaf};
     if (!(old && TreeWalker(file_, old_).walk(*old, "", visitor)) && table == Table::meta) return std::nullopt;
     tree.leaf_pages = leaves.size();
     add_branches(tree, std::move(leaves));

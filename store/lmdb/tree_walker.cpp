@@ -129,7 +129,7 @@ std::expected<std::optional<PageNode>, Damage> find_node(const PageFile& file, c
   std::optional<PageNode> found;
   std::optional<Damage> doubt;
   std::uint64_t others = 0;
-  const auto note_fault = [&](const Fault& fault) {
+  const auto note_fault = [&](const TreeFault& fault) {
     if (fault.hides_records && !doubt) doubt = fault.what;
     return true;
   };
@@ -173,7 +173,7 @@ std::expected<std::optional<ByteView>, Damage> meta_value(const PageFile& file, 
 void walk_table(const PageFile& file, const Meta& meta, Table table, ByteView from, const RecordVisitor& visit) {
   const std::optional<Tree> tree = find_table(file, meta, table).value_or(std::nullopt);
   if (!tree) return void(visit({}, {}));
-  const TreeVisitor visitor{[&](const Fault& fault) { return !fault.hides_records || visit({}, {}); },
+  const TreeVisitor visitor{[&](const TreeFault& fault) { return !fault.hides_records || visit({}, {}); },
                             [&](const PageNode& node, ByteView value) { return visit(node.key, value); }};
   TreeWalker(file, meta).walk(*tree, name_of(table), visitor, from);
 }

@@ -6,14 +6,14 @@
 
 namespace breakwater::lmdb {
 
-struct Fault {
+struct TreeFault {
   Damage what;
   bool hides_records = false;  // otherwise the walk still shows every record of the page
 };
 
 // Each function returns whether the walk goes on. Without `record`, the walk reads no overflow page.
 struct TreeVisitor {
-  std::function<bool(const Fault&)> fault;
+  std::function<bool(const TreeFault&)> fault;
   std::function<bool(const PageNode&, ByteView value)> record = {};  // the value is empty if it cannot be read
   std::function<bool(const Page&)> leaf = {};                        // called after the page's records
 };

@@ -48,7 +48,7 @@ struct WalPosition {
 class WalFile {
  public:
   static constexpr std::size_t kSectorBytes = 512, kBlockBytes = 4096;
-  static constexpr std::size_t kFileBytes = 2 * Volume::kLogBlocks * kBlockBytes;
+  static constexpr std::size_t kFileBytes = 2 * kBlockBytes * Volume::kLogBlocks;
 
   // Replaces the directory's log by an empty one, and syncs both. After an error, no log is left.
   static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key,

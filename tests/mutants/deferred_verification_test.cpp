@@ -4,6 +4,7 @@
 #include "crypto/batch.hpp"
 #include "lab/fault/fault.hpp"
 #include "pbft/evidence/deferred_verification.hpp"
+#include "replica/replica.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"

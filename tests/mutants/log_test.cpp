@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/results.hpp"
+#include "replica/replica.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
 

@@ -6,6 +6,7 @@
 #include "lab/fault/fault.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "node/host/hosted_engine.hpp"
+#include "replica/replica.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/install_counter.hpp"
 

@@ -5,6 +5,7 @@
 #include "crypto/hash/merkle.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
+#include "replica/replica.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/idle_engine.hpp"

@@ -5,6 +5,7 @@
 
 #include "lab/sim/oracles/reconfig_oracles.hpp"
 #include "pbft/messages.hpp"
+#include "replica/replica.hpp"
 #include "tests/support/assertions.hpp"
 
 namespace breakwater::testing {

@@ -5,6 +5,7 @@
 
 #include "lab/sim/cluster/cluster.hpp"
 #include "replica/leaf_keys.hpp"
+#include "replica/replica.hpp"
 #include "store/repair.hpp"
 #include "tests/support/assertions.hpp"
 

@@ -1,4 +1,6 @@
 // Damages the files of a real store. A fault knows the layout of the files, but nothing of what the store checks.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "lab/sim/disk/real_store.hpp"

@@ -7,6 +7,7 @@
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
+#include "replica/replica.hpp"
 #include "store/content_check.hpp"
 #include "store/repair.hpp"
 #include "tests/support/assertions.hpp"

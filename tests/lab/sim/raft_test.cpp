@@ -6,6 +6,7 @@
 #include "lab/scenario/draw/draw.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "raft/messages.hpp"
+#include "replica/replica.hpp"
 #include "store/layout.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/filters.hpp"

@@ -3,6 +3,7 @@
 //   BREAKWATER_EVERY_K=1 build/release/tests/test_disk --run_test=promise_bits
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
+#include <fstream>
 #include <iostream>
 
 #include "lab/sim/cluster/cluster.hpp"

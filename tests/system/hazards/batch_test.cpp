@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/codec/codec.hpp"
+#include "replica/replica.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 #include "tests/system/hazards/fixture.hpp"

@@ -3,6 +3,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "replica/replica.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 

@@ -9,6 +9,7 @@
 
 #include "audit/audit.hpp"
 #include "pbft/evidence/proofs.hpp"
+#include "replica/replica.hpp"
 #include "replica/superseded_history.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"

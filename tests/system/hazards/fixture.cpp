@@ -1,4 +1,5 @@
 #include "tests/system/hazards/fixture.hpp"
+#include "replica/replica.hpp"
 #include "tests/support/pbft_config.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 // Faults of the network alone (hazards 28 to 30, 39, 40).
 #include <boost/test/unit_test.hpp>
 
+#include "replica/replica.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/fixture.hpp"
