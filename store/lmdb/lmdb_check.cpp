@@ -81,8 +81,10 @@ std::optional<Damage> doubt_about_end(const PageFile& file, std::optional<std::u
   if (file.damage()) return file.damage();
   const Meta& newest = file.newest();
   const Meta& older = file.older();
-  const auto is_unused = [](const Meta& meta) { return meta.transaction == 0 && meta.main.root == kNoPage; };
-  if (is_unused(newest) && is_unused(older)) return std::nullopt;  // a new, empty LMDB file
+  const auto is_unused = [&](const Meta& meta) {
+    return meta.transaction == 0 && (meta.main.root == kNoPage || last_good == 0u);
+  };
+  if (is_unused(newest) && is_unused(older)) return std::nullopt;  // a new file, whose first write may have failed
   if (newest.transaction != older.transaction + 1) {
     return fmt::format("the meta pages belong to transactions {} and {}, which do not follow each other",
                        newest.transaction, older.transaction);
