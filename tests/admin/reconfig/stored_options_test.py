@@ -36,6 +36,8 @@ class StoredOptions(ClusterTest):
         pod.restart()
         pod.says(fix := f"group request {pod.request} --id 2 --host {pod.host} --lost")
         pod.kill()
+        for peer in pods[:2]:
+            peer.says("clients at")  # only then may the third give up its keys
         self.cluster.run(*fix.split(), dir=pod.dir)
         pod.start()
         self.cluster.change("--request", pod.request, "--timeout", TIMEOUT_S)
