@@ -5,6 +5,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "core/mutant.hpp"
 #include "store/layout.hpp"

@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <deque>
 #include <map>
+#include <utility>
 
 #include "store/damage/remains.hpp"
 #include "store/files/file_descriptor.hpp"
