@@ -179,7 +179,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   if (!opened) return run_failure(opened.error());
   parts.found.reset();
   opened->disk->lmdb().use_path(in.lasting_data_dir() / "store");
-  if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
+  if (!options.reader && opened->store.is_lost()) return lost_store(in);
   if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same)
     return run_failure(same.error());
   for (const std::string& line : opened->fixed) log.warn("{}", line);

@@ -1,5 +1,7 @@
 #include "store/head.hpp"
 
+#include "store/layout.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -52,6 +54,10 @@ std::optional<StoreHead> decode_head(ByteView value) {
   for (TableDigest& table : head.tables) table = decode_table_digest(in);
   if (!in.finished()) return std::nullopt;
   return head;
+}
+
+std::optional<StoreHead> unseal_head(ByteView sealed) {
+  return unseal_value(Table::meta, head_key(), sealed).and_then(decode_head);
 }
 
 bool is_head(Table table, ByteView key) { return table == Table::meta && as_text(key) == kHeadKey; }

@@ -40,6 +40,8 @@ struct StoreHead {
 // Layout: transactions u64, then the digest of each table in the order of the enum.
 Bytes encode(const StoreHead& head);
 std::optional<StoreHead> decode_head(ByteView value);
+// Takes the record's value as stored. Returns nothing if it is damaged.
+std::optional<StoreHead> unseal_head(ByteView sealed);
 
 bool is_head(Table table, ByteView key);
 Bytes head_key();

@@ -55,6 +55,8 @@ class Store {
   const StoreHead& head() const { return head_; }
   bool is_empty() const { return is_empty_; }  // until claim() succeeds
   bool was_blank() const { return was_blank_; }
+  // A member's store is made blank, so one that is empty has lost whatever the member promised.
+  bool is_lost() const { return is_empty_ && !was_blank_; }
   // Writes the identity into an empty store, without the settings.
   // `extra_records` are written in the same transaction. The errors are those of commit().
   std::expected<void, StoreError> claim(std::vector<Record> extra_records = {});

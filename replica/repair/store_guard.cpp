@@ -206,8 +206,7 @@ std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& 
     const auto copy = inspect_locked(fresh, directory);
     if (!copy) return std::unexpected(copy.error());
     const Bytes sealed = (*disk)->get(Table::meta, head_key()).value_or(std::nullopt).value_or(Bytes());
-    const std::optional<StoreHead> head = unseal_value(Table::meta, head_key(), sealed).and_then(decode_head);
-    if (!copy->check.sound() || copy->check.content.head != head)
+    if (!copy->check.sound() || copy->check.content.head != unseal_head(sealed))
       return std::unexpected(StoreError{fmt::format("{} differs from the store; check the disk", fresh.string())});
     if (!rename_durably(fresh, data)) return std::unexpected(failed_call(data, "replace it"));
     return Compacted{before, std::filesystem::file_size(data)};

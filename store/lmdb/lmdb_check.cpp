@@ -116,7 +116,7 @@ std::expected<std::optional<StoreHead>, Damage> head_of(const PageFile& file, co
   const auto sealed = meta_value(file, meta, head_key());
   if (!sealed) return std::unexpected(sealed.error());
   if (!*sealed) return std::nullopt;
-  const auto head = unseal_value(Table::meta, head_key(), **sealed).and_then(decode_head);
+  const auto head = unseal_head(**sealed);
   if (!head) return std::unexpected("its head is damaged");
   return head;
 }

@@ -55,9 +55,7 @@ std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(std::unique_pt
 // Returns the number of transactions that the store's head in LMDB counts, or 0 if that head is missing or damaged.
 std::uint64_t WalDisk::flushed_transactions() const {
   const Bytes sealed = lmdb_->get(Table::meta, head_key()).value_or(std::nullopt).value_or(Bytes());
-  return decode_head(unseal_value(Table::meta, head_key(), sealed).value_or(ByteView()))
-      .value_or(StoreHead())
-      .transactions;
+  return unseal_head(sealed).value_or(StoreHead()).transactions;
 }
 
 // The final flush also saves the votes of a log whose file was deleted or replaced meanwhile.

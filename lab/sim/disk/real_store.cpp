@@ -101,7 +101,7 @@ RealStore::Start RealStore::try_open(const StoreIdentity& identity) {
     context_.count("power-cut-in-start");
     return Start::postponed;
   }
-  if (opened && opened->store.is_empty() && !opened->store.was_blank()) {  // the program takes it for a lost store
+  if (opened && opened->store.is_lost()) {
     if (!oracle_.may_refuse(false)) violate("whole-store-starts", "finds its store empty");
     context_.count("store-refused");
     return Start::lost;
