@@ -8,7 +8,7 @@ add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 # What all C++ suites share: their precompiled header, their main(), and the code that reports an assertion.
 breakwater_precompile(bw_test_main <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
                       <boost/test/data/monomorphic.hpp> <fstream> <random> <thread>
-                      [["booking/booking_machine.hpp"]] [["lab/scenario/simulate.hpp"]] [["replica/replica.hpp"]]
+                      [["booking/booking_machine.hpp"]] [["lab/scenario/simulate.hpp"]]
                       [["tests/support/assertions.hpp"]])
 target_sources(bw_test_main PRIVATE support/main.cpp support/assertions.cpp)
 target_link_libraries(bw_test_main PUBLIC bw_internal Boost::unit_test_framework)
