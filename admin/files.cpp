@@ -12,15 +12,10 @@
 #include <cstring>
 
 #include "sdk/config/user_error.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
-
-void chown_like(const std::filesystem::path& model, const std::filesystem::path& made) {
-  struct stat owner{};
-  if (::geteuid() != 0 || ::stat(model.c_str(), &owner) != 0) return;
-  std::ignore = ::lchown(made.c_str(), owner.st_uid, owner.st_gid);
-}
 
 void act_as_owner_of(const std::filesystem::path& model) {
   if (::geteuid() != 0) return;
@@ -36,15 +31,13 @@ void act_as_owner_of(const std::filesystem::path& model) {
                               model.native(), std::strerror(errno)));
 }
 
-FileLock::FileLock(const std::filesystem::path& file)
-    : file_(::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
+FileLock::FileLock(const std::filesystem::path& file) : file_(create_file(file, O_RDWR | O_NOFOLLOW)) {
   if (const int error = errno; !file_.is_open()) {
     const char* const as_owner = "run this as the owner of the cluster";
     throw UserError(file.string() + ": cannot be written: " + std::strerror(error) + "; " +
                     (error == EACCES ? as_owner : fix_for_errno(error, as_owner)))
         .passing_if(is_transient_errno(error));
   }
-  chown_like(file.parent_path(), file);
 }
 
 bool FileLock::take() { return ::flock(file_.get(), LOCK_EX | LOCK_NB) == 0; }

@@ -1,5 +1,5 @@
-// How a command handles files on this machine. It keeps them owned by the service's user when an administrator runs it
-// as root, locks them so that two commands cannot change them at the same time, and removes its temporary directories.
+// How a command handles files on this machine. It gives up root's rights before it changes a user's store, locks files
+// so that two commands cannot change them at the same time, and removes its temporary directories.
 #pragma once
 
 #include <filesystem>
@@ -8,9 +8,6 @@
 #include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
-
-// Gives the file `made` the same owner as `model`. Does nothing unless the caller is root. It ignores errors.
-void chown_like(const std::filesystem::path& model, const std::filesystem::path& made);
 
 // Drops root's privileges permanently, and continues as the owner of `model`, so that no symbolic link can lead the
 // process to files which that user may not change. Does nothing unless the caller is root. Throws UserError.

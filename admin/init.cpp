@@ -27,6 +27,7 @@
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
 #include "store/files/input_file.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
 
@@ -166,7 +167,7 @@ ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArgu
   ::flock(lock.get(), LOCK_EX);
   if (exists(dir / "cluster.toml"))
     throw UserError(dir.string() + " is not empty: it has a group and its keys; use that group, or name another --dir");
-  const std::filesystem::path fresh = dir / ".unfinished-init";
+  const std::filesystem::path fresh = dir / kUnfinishedInit;
   undo_unfinished_init(fresh);
   expect_cluster_file_of(dir);
   for (const std::filesystem::path& entry : std::filesystem::directory_iterator(dir)) {

@@ -22,7 +22,7 @@ std::string restored_mark_of(const Digest& id) {
 
 void mark_as_restored(const ClusterDir& old, const Digest& successor, SequenceNumber applied_at) {
   const std::string line = fmt::format("{} {}\n", old.id(), applied_at.value);
-  static_cast<void>(write_durably(old.dir / restored_mark_of(successor), as_bytes(line), {.owner_of = old.dir}));
+  static_cast<void>(write_durably(old.dir / restored_mark_of(successor), as_bytes(line)));
 }
 
 std::vector<RestoreMark> restore_marks(const ClusterDir& old, const Digest& except) {

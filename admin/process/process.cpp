@@ -20,6 +20,7 @@
 #include "node/monitoring/health.hpp"
 #include "node/os/replica_lock.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater {
 
@@ -31,7 +32,7 @@ namespace {
   if (lifetime != Lifetime::independent)
     ::prctl(PR_SET_PDEATHSIG, lifetime == Lifetime::ends_with_caller ? SIGTERM : SIGKILL);
   const int in = ::open("/dev/null", O_RDONLY);
-  const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+  const int out = ::open(log.c_str(), O_WRONLY | O_APPEND);
   if (in < 0 || out < 0) ::_exit(127);
   ::dup2(in, 0);
   ::dup2(out, 1);
@@ -131,6 +132,7 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
 pid_t spawn_program(const Executable& program, std::vector<std::string> words, const std::filesystem::path& log,
                     Lifetime lifetime) {
   words.insert(words.begin(), program.name());
+  create_empty_file(log);
   // Until exec, the child has our signal handlers, which would swallow a request to stop. So block signals for now.
   sigset_t all, before;
   sigfillset(&all);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cstring>
@@ -25,6 +26,7 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/salvage.hpp"
@@ -45,12 +47,12 @@ void keep_store_in(const std::filesystem::path& former_dir, const std::filesyste
   const auto keep = [&](const char* name) {
     if (!std::filesystem::exists(store / name)) return true;
     std::filesystem::create_hard_link(std::filesystem::canonical(store / name), former_dir / name, error);
-    if (error) std::filesystem::copy_file(store / name, former_dir / name, error);
+    if (error && create_empty_file(former_dir / name))
+      copy_file(store / name, former_dir / name, std::filesystem::copy_options::overwrite_existing, error);
     const FileDescriptor kept(::open((former_dir / name).c_str(), O_RDONLY | O_CLOEXEC));
     return !error && kept.is_open() && ::fsync(kept.get()) == 0;
   };
-  std::filesystem::create_directory(former_dir, store, error);
-  if (!error && std::ranges::all_of(kStoreFiles, keep) && sync_directory(former_dir) &&
+  if (make_directory(former_dir, S_IRWXU) && std::ranges::all_of(kStoreFiles, keep) && sync_directory(former_dir) &&
       sync_directory(former_dir.parent_path()))
     return;
   const std::string why = error ? error.message() : std::strerror(errno);

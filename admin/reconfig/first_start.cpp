@@ -80,7 +80,7 @@ struct FirstStart {
   // Moves the old group's files aside, the keys with their store. After a crash, the next start finishes the move.
   void leave_group(spdlog::logger& log) {
     const std::filesystem::path aside = cluster.dir / ("other-group-" + to_hex(random_bytes(4)));
-    create_directory(aside);
+    create_directories_durably(aside);
     for (const std::filesystem::path& old : {data_dir, own_file}) {
       std::error_code error;
       if (exists(old)) rename(old, aside / old.filename(), error);

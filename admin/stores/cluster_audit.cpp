@@ -15,6 +15,7 @@
 #include "replica/reconfig/proof_envelope.hpp"
 #include "replica/repair/store_guard.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater {
 
@@ -216,10 +217,7 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the cluster's owner");
   }
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
-  if (std::filesystem::create_directory(directory)) {
-    chown_like(cluster.dir, directory);
-    sync_tree(directory);
-  }
+  if (make_directory(directory)) sync_tree(directory);
   for (const EvidenceSummary& evidence : report.evidence) {
     const Chain& chain = *report.chain;
     const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);

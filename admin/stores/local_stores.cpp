@@ -14,6 +14,7 @@
 #include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
@@ -75,7 +76,7 @@ void copy_former_store(const std::filesystem::path& from, const std::filesystem:
   for (const char* const file : kStoreFiles) {
     if (!is_plain_file(from / file)) continue;
     const FileDescriptor in(::open((from / file).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    const FileDescriptor out(::open((to / file).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    const FileDescriptor out = create_file(to / file, O_WRONLY | O_EXCL);
     const auto copied =
         in.is_open() && out.is_open() ? copy_sectors(in.get(), out.get(), 0, SIZE_MAX) : std::unexpected(errno);
     if (!copied)

@@ -20,7 +20,7 @@
 #include "node/monitoring/log_queue.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
-#include "store/files/file_modes.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::cli {
 
@@ -168,7 +168,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
 }
 
 int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway::EventBuffer& event_buffer) {
-  create_private_file(a.page);
+  create_empty_file(a.page);
   write_whole_file(a.page, gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all()));
   options.printer().print({{{"page", a.page}}, Lines("open {} in a browser; it needs no other file", a.page)});
   return kDone;

@@ -20,7 +20,7 @@
 #include "node/os/scheduling.hpp"
 #include "sdk/config/shell_path.hpp"
 #include "store/files/durable_tree.hpp"
-#include "store/files/file_modes.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::cli {
 
@@ -139,7 +139,7 @@ void write_report(const scenario::Scenario& played, const scenario::RecordedRun&
     Json unused;
     runs.push_back(play_once(*control, a, unused));
   }
-  create_private_file(a.report);
+  create_empty_file(a.report);
   write_whole_file(a.report, scenario::html_report(runs));
 }
 

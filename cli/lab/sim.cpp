@@ -23,7 +23,7 @@
 #include "sdk/config/shell_path.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_tree.hpp"
-#include "store/files/file_modes.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::cli {
 
@@ -197,7 +197,7 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
   constexpr std::uint64_t kStartMs = sim::kEpochUs / 1000;
   constexpr std::size_t kMaxTextBytes = 4000;
   const std::string failure = fmt::format("--trace: {} cannot be written", file.string());
-  create_private_file(file);
+  create_empty_file(file);
   std::ofstream out(file);  // open it first, so that a wrong name does not waste a long run
   if (!out) throw UserError(failure + "; name a file in a directory that exists");
 

@@ -19,6 +19,7 @@
 #include "sdk/config/user_error.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::cli {
 
@@ -276,6 +277,7 @@ void expect_writable(std::string_view option, const std::filesystem::path& file)
 }
 
 void write_whole_file(const std::filesystem::path& file, std::string_view text) {
+  create_empty_file(file, 0666);
   std::ofstream out(file, std::ios::binary);
   out << text << std::flush;
   if (!out) throw UserError(fmt::format("cannot write {}: {}; check that path", file.string(), std::strerror(errno)));

@@ -9,7 +9,7 @@
 
 #include "gateway/feed/database.hpp"
 #include "sdk/config/file_stamp.hpp"
-#include "store/files/file_modes.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/mapping_faults.hpp"
 
@@ -151,7 +151,7 @@ class Sqlite final : public Database {
 }  // namespace
 
 void create_sqlite_file(const std::filesystem::path& file) {
-  if (create_private_file(file)) return;
+  if (create_empty_file(file)) return;
   const int cause = errno;
   throw DatabaseError(is_transient_errno(cause) ? DatabaseError::Kind::transient : DatabaseError::Kind::permanent,
                       fmt::format("{}: {}", file.string(), sqlite3_errstr(SQLITE_CANTOPEN)),

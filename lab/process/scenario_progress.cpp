@@ -7,6 +7,8 @@
 #include <atomic>
 #include <chrono>
 
+#include "store/files/new_files.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -18,13 +20,12 @@ std::uint64_t host_time_ms(const Clocks& clocks) {
 
 ScenarioProgress::ScenarioProgress(const std::filesystem::path& cluster_dir, std::size_t rules) {
   if (rules == 0) return;
-  const int fd = ::open((cluster_dir / kScenarioProgressFile).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return;
+  const FileDescriptor file = create_file(cluster_dir / kScenarioProgressFile, O_RDWR);
+  if (!file.is_open()) return;
 
   const std::size_t bytes = (1 + rules) * sizeof(std::uint64_t);
-  const bool has_space = ::posix_fallocate(fd, 0, static_cast<off_t>(bytes)) == 0;
-  void* const at = has_space ? ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
-  ::close(fd);
+  const bool has_space = ::posix_fallocate(file.get(), 0, static_cast<off_t>(bytes)) == 0;
+  void* const at = has_space ? ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0) : MAP_FAILED;
   if (at == MAP_FAILED) return;
 
   const std::shared_ptr<void> mapping(at, [bytes](void* address) { ::munmap(address, bytes); });

@@ -3,12 +3,12 @@
 #include <fstream>
 
 #include "node/monitoring/trace_buffer.hpp"
-#include "store/files/file_modes.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::scenario {
 
 void begin_trace(const std::filesystem::path& data_dir) {
-  create_private_file(data_dir / TraceBuffer::kFileName);
+  create_empty_file(data_dir / TraceBuffer::kFileName);
   const std::ofstream empty(data_dir / TraceBuffer::kFileName);
 }
 

@@ -9,6 +9,7 @@
 #include "lab/sim/cluster/cluster.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater::events {
 
@@ -22,7 +23,7 @@ bool append_line(const FileDescriptor& file, const std::string& object) {
 }  // namespace
 
 void create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine) {
-  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
+  const FileDescriptor out = create_file(file, O_WRONLY | O_TRUNC, 0666);
   const std::string first_line = fmt::format(R"({{"byzantine":[{}]}})", fmt::join(numbers_of(byzantine), ","));
   if (out.is_open() && append_line(out, first_line)) return;
   throw UserError(fmt::format("cannot write {}: {}; give --steps another path", file.string(), std::strerror(errno)));

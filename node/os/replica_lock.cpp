@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "store/files/new_files.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -21,7 +23,8 @@ struct flock whole_file_lock() {
 
 }  // namespace
 
-ReplicaLock::ReplicaLock(const std::filesystem::path& data_dir) : directory_(open_data_dir(data_dir)) {
+ReplicaLock::ReplicaLock(const std::filesystem::path& data_dir)
+    : pid_path_(data_dir / "pid"), directory_(open_data_dir(data_dir)) {
   if (directory_.is_open()) return;
   throw std::filesystem::filesystem_error("cannot open", data_dir, std::error_code(errno, std::generic_category()));
 }
@@ -31,7 +34,7 @@ ReplicaLock::ReplicaLock(const std::filesystem::path& data_dir) : directory_(ope
 bool ReplicaLock::take() {
   if (::flock(directory_.get(), LOCK_EX | LOCK_NB) != 0) return false;
   ::unlinkat(directory_.get(), "pid", 0);
-  pid_file_.emplace(::openat(directory_.get(), "pid", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
+  pid_file_.emplace(create_file(pid_path_, O_WRONLY | O_EXCL, 0644));
   const std::string text = std::to_string(::getpid()) + "\n";
   const struct flock lock = whole_file_lock();
   if (::write(pid_file_->get(), text.data(), text.size()) < 0 || ::fcntl(pid_file_->get(), F_SETLK, &lock) != 0) {

@@ -25,6 +25,7 @@ class ReplicaLock {
   void remove_pid_file() const;
 
  private:
+  const std::filesystem::path pid_path_;
   const FileDescriptor directory_;
   std::optional<FileDescriptor> pid_file_;  // set once the lock is held
 };

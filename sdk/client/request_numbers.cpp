@@ -16,6 +16,7 @@
 #include "core/sessions/sessions.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater {
 
@@ -59,19 +60,11 @@ bool overwrite_durably(const std::filesystem::path& file, const std::string& tex
          ::fdatasync(out.get()) == 0;
 }
 
-// If we are root, gives the file to the directory's owner, who must be able to write it.
-void give_to_owner(const std::filesystem::path& directory, int fd) {
-  struct stat owner{};
-  if (fd < 0 || ::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0) return;
-  std::ignore = ::fchown(fd, owner.st_uid, owner.st_gid);  // root may lack the right to change an owner
-}
-
 // The error is an errno.
 std::expected<void, int> write_counter(const std::filesystem::path& file, std::uint64_t value) {
   const std::string text = std::to_string(value) + "\n";
   if (overwrite_durably(file, text)) return {};
-  if (write_durably(file, as_bytes(text), {.replaces = true, .owner_of = file.parent_path()})) return {};
-  return write_durably(file, as_bytes(text), {.replaces = true});  // root may lack the right to change an owner
+  return write_durably(file, as_bytes(text), {.replaces = true});
 }
 
 // A lock belongs to the open file and ends with it, however the process ends. Two separate opens of the file exclude
@@ -115,10 +108,7 @@ RequestNumbers::~RequestNumbers() {
 
 std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(RequestNumber spent) {
   const std::filesystem::path lock_file = directory_ / "counter.lock";
-  if (lock_ < 0) {
-    lock_ = ::open(lock_file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    give_to_owner(directory_, lock_);
-  }
+  if (lock_ < 0) lock_ = create_file(lock_file, O_RDWR | O_NOFOLLOW).release();
   if (lock_ < 0 || !lock_counter()) {
     if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // the lock's holder may be suspended
     if (errno == ENOSPC || errno == EDQUOT) return write_fault(lock_file, errno);

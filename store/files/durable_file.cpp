@@ -10,24 +10,25 @@
 #include <tuple>
 
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
 // Creates the temporary file for `file`, and stores its path in `temporary`. O_EXCL follows no link.
-int open_temporary_file(const std::filesystem::path& file, const FileOptions& options,
-                        std::filesystem::path& temporary) {
-  constexpr int kFlags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
+FileDescriptor open_temporary_file(const std::filesystem::path& file, const FileOptions& options,
+                                   std::filesystem::path& temporary) {
+  constexpr int kFlags = O_WRONLY | O_EXCL;
   if (options.replaces) {
     temporary = file.string() + ".new";
     ::unlink(temporary.c_str());  // a crash may have left it, even with another owner
-    return ::open(temporary.c_str(), kFlags, options.mode);
+    return create_file(temporary, kFlags, options.mode);
   }
   for (unsigned attempt = 0;; ++attempt) {
     temporary = file.parent_path() / fmt::format(".part-{}-{}", ::getpid(), attempt);
-    const int fd = ::open(temporary.c_str(), kFlags, options.mode);
-    if (fd >= 0 || errno != EEXIST) return fd;
+    FileDescriptor made = create_file(temporary, kFlags, options.mode);
+    if (made.is_open() || errno != EEXIST) return made;
   }
 }
 
@@ -65,7 +66,7 @@ bool rename_into_place(const char* from, const char* to, bool replaces) {
 std::expected<void, int> write_durably(const std::filesystem::path& file, ByteView content,
                                        const FileOptions& options) {
   std::filesystem::path temporary;
-  FileDescriptor out(open_temporary_file(file, options, temporary));
+  FileDescriptor out = open_temporary_file(file, options, temporary);
   if (!out.is_open()) return std::unexpected(errno);
   if (set_owner_and_mode(out.get(), options) && write_and_sync(out.get(), content) && out.close() &&
       rename_into_place(temporary.c_str(), file.c_str(), options.replaces)) {
@@ -77,7 +78,7 @@ std::expected<void, int> write_durably(const std::filesystem::path& file, ByteVi
 }
 
 bool write_mark(const std::filesystem::path& file, ByteView content) {
-  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const FileDescriptor out = create_file(file, O_WRONLY | O_NOFOLLOW);
   if (out.get() < 0) return false;
   if (!content.empty()) std::ignore = ::write(out.get(), content.data(), content.size());
   std::ignore = ::fsync(out.get());

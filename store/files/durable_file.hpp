@@ -18,7 +18,7 @@ struct FileOptions {
   bool replaces = false;
   mode_t mode = 0600;  // the file never has more permissions than these
   bool ignores_umask = false;
-  // If root writes, the file gets the owner and the group of this path.
+  // If root writes, the file gets the owner and the group of this path, also outside a cluster directory.
   std::optional<std::filesystem::path> owner_of = std::nullopt;
 };
 

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 
 namespace breakwater {
 
@@ -20,6 +21,13 @@ void sync_name_of(const std::filesystem::path& path) {
   sync_or_throw(is_directory(path) ? path / ".." : path.parent_path() / ".");
 }
 
+// Returns false if something has that name already.
+bool make_missing_directory(const std::filesystem::path& directory, std::filesystem::perms permissions) {
+  if (make_directory(directory, static_cast<mode_t>(permissions))) return true;
+  if (errno == EEXIST) return false;
+  throw std::filesystem::filesystem_error("cannot create directory", directory, {errno, std::generic_category()});
+}
+
 }  // namespace
 
 bool create_directories_durably(const std::filesystem::path& directory) {
@@ -28,7 +36,7 @@ bool create_directories_durably(const std::filesystem::path& directory) {
   for (const std::filesystem::path& name : directory) {
     if (name.empty() || name == ".") continue;
     reached /= name;
-    is_new = !exists(reached) && create_directory(reached);
+    is_new = !exists(reached) && make_missing_directory(reached, std::filesystem::perms::all);
     if (is_new) sync_name_of(reached);
   }
   return create_directories(directory) || is_new;  // create_directories() throws if a file has that name
@@ -44,14 +52,15 @@ bool create_directories_durably(const std::filesystem::path& directory, std::err
 
 void copy_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (is_directory(from)) {
-    create_directory(to, from);
+    make_missing_directory(to, status(from).permissions());
     for (const std::filesystem::path& entry : std::filesystem::directory_iterator(from))
       copy_durably(entry, to / entry.filename());
   } else if (!exists(to)) {
     const std::filesystem::path part = to.parent_path() / (".part-" + std::to_string(::getpid()));
     remove(part);
     try {
-      copy_file(from, part);
+      create_empty_file(part);
+      copy_file(from, part, std::filesystem::copy_options::overwrite_existing);
       sync_or_throw(part);
       rename(part, to);
     } catch (const std::filesystem::filesystem_error&) {

@@ -17,6 +17,7 @@ class FileDescriptor {
 
   int get() const { return fd_; }
   bool is_open() const { return fd_ >= 0; }
+  int release() { return std::exchange(fd_, -1); }  // the caller must close it
   // Returns false, and sets errno, if the system reports an error. The descriptor is closed either way.
   bool close() { return !is_open() || ::close(std::exchange(fd_, -1)) == 0; }
 

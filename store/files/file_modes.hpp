@@ -32,14 +32,6 @@ inline constexpr std::string_view kIgnoresFileModes =
     "this file system opens every file to all users, as a Windows drive does in WSL, so it cannot hold keys; "
     "use a directory on a Linux file system, as with --dir ~/cluster";
 
-// Creates an empty file that only its owner may use. Call it before a stream or a library opens the file, which would
-// leave the mode to the umask. A file that exists keeps its mode, and is not opened: closing it would drop this
-// process's SQLite locks. Returns false, and sets errno, on an error; the caller's own open() then meets the same.
-inline bool create_private_file(const std::filesystem::path& file) {
-  if (::access(file.c_str(), F_OK) == 0) return true;
-  return FileDescriptor(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)).is_open();
-}
-
 // Takes all rights of the group and of others from a directory, and from what is in it. It follows no link within.
 // Returns whether the directory itself is private now, which keeps others from all the rest.
 inline bool make_tree_private(const std::filesystem::path& directory) {

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "store/files/durable_file.hpp"
+#include "store/files/new_files.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 #include "store/memory_disk.hpp"
@@ -38,7 +39,8 @@ std::expected<void, StoreError> create_blank_store(const std::filesystem::path& 
   const std::filesystem::path fresh = directory / kFreshDataFile;
   std::error_code reported_below;
   for (const auto& left : {fresh, directory / kWalFile}) std::filesystem::remove(left, reported_below);
-  int status = ::mkdir(directory.c_str(), S_IRWXU) == 0 || errno == EEXIST ? 0 : errno;
+  int status = make_directory(directory, S_IRWXU) || errno == EEXIST ? 0 : errno;
+  if (status == 0 && !create_empty_file(fresh)) status = errno;
   MDB_env* env = nullptr;
   if (status == 0) status = mdb_env_create(&env);
   if (status == 0) status = mdb_env_set_maxdbs(env, kTableCount);

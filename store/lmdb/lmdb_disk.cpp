@@ -18,6 +18,7 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/head.hpp"
 #include "store/layout.hpp"
@@ -262,7 +263,7 @@ std::expected<void, StoreError> LmdbDisk::check_in_place() const {
 }
 
 std::expected<void, StoreError> LmdbDisk::copy_compacted_to(const std::filesystem::path& file) const {
-  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const FileDescriptor out = create_file(file, O_WRONLY | O_EXCL);
   int status = out.is_open() ? map_status(environment_->env) : errno;
   if (status == 0) status = mdb_env_copyfd2(environment_->env, out.get(), MDB_CP_COMPACT);
   if (status == 0 && ::fsync(out.get()) != 0) status = errno;
@@ -276,7 +277,7 @@ std::expected<bool, StoreError> LmdbDisk::copy_to(const std::filesystem::path& d
   const auto failure = [&](int status) {
     return std::unexpected(e.error(fmt::format("cannot copy it to {}", directory.string()), status));
   };
-  const FileDescriptor out(::open((directory / kDataFile).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const FileDescriptor out = create_file(directory / kDataFile, O_WRONLY | O_EXCL);
   if (!out.is_open()) return failure(errno);
   const ReadSnapshot txn = e.snapshot();
   if (txn->status() != 0) return failure(txn->status());

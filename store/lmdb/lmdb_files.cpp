@@ -10,6 +10,7 @@
 
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 
@@ -65,6 +66,7 @@ int open_with_private_lock_file(MDB_env* env, const std::filesystem::path& direc
 
 int create_data_file(const std::filesystem::path& directory) {
   const std::filesystem::path fresh = directory / kFreshDataFile;
+  if (!create_empty_file(fresh)) return errno;
   MDB_env* env = nullptr;
   int status = mdb_env_create(&env);
   if (status == 0) status = mdb_env_open(env, fresh.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, 0600);

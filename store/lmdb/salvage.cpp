@@ -15,6 +15,7 @@
 #include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/new_files.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_check.hpp"
@@ -46,7 +47,7 @@ std::optional<OwedMark> take_owed_mark(const fs::path& data_file) {
 }
 
 FileDescriptor open_file(const fs::path& path, int flags) {
-  return FileDescriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
+  return FileDescriptor(::open(path.c_str(), flags | O_CLOEXEC));
 }
 
 StoreError failure(const fs::path& path, const std::string& action, int error) {
@@ -72,7 +73,7 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
   std::error_code is_unknown;
   if (fs::space(from, is_unknown).available < fs::file_size(from, is_unknown)) return std::unexpected(no_space);
 
-  const FileDescriptor out = open_file(to, O_RDWR | O_CREAT | O_TRUNC);
+  const FileDescriptor out = create_file(to, O_RDWR | O_TRUNC);
   if (!out.is_open()) return std::unexpected(failure(to, "cannot be made", errno));
   const auto copied = copy_sectors(in.get(), out.get(), 0, SIZE_MAX);
   if (!copied)

@@ -9,6 +9,7 @@
 #include "core/mutant.hpp"
 #include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/new_files.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 
 namespace breakwater {
@@ -64,7 +65,8 @@ struct WalFile::Sector {
 WalFile::WalFile(const std::filesystem::path& directory, const ShortHashKey& key, int flags, const Volume& volume)
     : path_(directory / kWalFile),
       key_(key),
-      file_(::open(path_.c_str(), flags | O_CLOEXEC | O_NONBLOCK, 0600)),
+      file_((flags & O_CREAT) != 0 ? create_file(path_, flags)
+                                   : FileDescriptor(::open(path_.c_str(), flags | O_CLOEXEC | O_NONBLOCK))),
       blocks_per_half_(volume.log_blocks) {
   if (file_.is_open()) ::fcntl(file_.get(), F_SETFL, O_DIRECT);
 }
