@@ -67,7 +67,15 @@ bool Leader::take_read(const RequestPtr& request, ReplicaId asked) {
   if (log_.executed() < replication_.first_index()) return false;
   // The next configuration may have changed the state.
   if (log_.has_ended() && !mutant(Mutant::reads_after_the_end)) return false;
-  return reads_.add(request, asked);
+  return !has_overdue_entry() && reads_.add(request, asked);
+}
+
+// Whether an entry has waited for a majority for longer than clocks may differ. Its deadline may have passed by every
+// clock, and it can still execute. A caller who reads to learn whether it has must then wait behind it.
+bool Leader::has_overdue_entry() const {
+  const SequenceNumber oldest = log_.committed().next();
+  const BatchPtr batch = oldest <= log_.last() ? log_.entries().at(oldest).batch : nullptr;
+  return batch != nullptr && batch->time.plus(config_.max_clock_skew_us) < clocks_.now();
 }
 
 // A read must see everything that is committed now, provided that this replica still leads. The answers to a new round

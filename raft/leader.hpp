@@ -47,6 +47,7 @@ class Leader {
   };
 
   void propose();
+  bool has_overdue_entry() const;
   void begin_reads();
   void answer_confirmed_reads();
   bool transfer_if_unfit();
