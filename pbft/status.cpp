@@ -31,6 +31,8 @@ EngineStatus PbftEngine::status(Detail detail) const {
   } else if (view_.is_changing()) {
     status.wait_for(WaitCause::leader,
                     fmt::format("replica {} to begin view {}", view_.primary().value, status.view.value));
+  } else if (peers_.contradict_own_clock()) {
+    status.wait_for(WaitCause::clock, "clocks that agree: this one differs from the others; fix the wrong clock");
   } else if (decisions_.delivered() < status.chosen) {
     status.wait_for(WaitCause::decided_slot, fmt::format("decided slot {}", decisions_.delivered().next().value));
   } else if (const std::size_t waiting = requests_.queue().size(); waiting > 0) {

@@ -163,9 +163,9 @@ std::optional<std::string> problem_of(const StatusReport& report, const Diagnosi
   const bool has_active_role =
       follows || role == ReplicaRole::primary || role == ReplicaRole::backup || role == ReplicaRole::leader;
   const bool is_isolated = report.silent_peers.size() > quorums.n - quorums.quorum;
-  const bool is_without_source = follows && (report.cause == WaitCause::leader || report.cause == WaitCause::members ||
-                                             report.cause == WaitCause::clock);
-  if (has_active_role && !is_isolated && !is_without_source && !report.fetches_state() && !report.has_host_problem()) {
+  const bool is_stuck = report.cause == WaitCause::clock ||
+                                 (follows && (report.cause == WaitCause::leader || report.cause == WaitCause::members));
+  if (has_active_role && !is_isolated && !is_stuck && !report.fetches_state() && !report.has_host_problem()) {
     const auto is_behind = [&](const Finding& f) { return f.cause == "behind" && f.replica == report.replica; };
     return std::ranges::any_of(diagnosis.findings, is_behind) ? std::optional("it has fallen behind the others")
                                                               : std::nullopt;

@@ -243,9 +243,8 @@ bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
 
 // The last condition: if the clocks of f+1 peers differ from this one, too few backups would accept its proposals.
 bool Pacemaker::is_unfit_to_lead() const {
-  const auto has_other_clock = [](const Peers::Peer& peer) { return peer.has_other_clock; };
   return clock_.timing().is_stopping || mode_.needs_repair() || state_fetch_.is_fetching() ||
-         is_behind_by(config_.log_window) || peers_.count(has_other_clock) >= config_.quorums.weak;
+         is_behind_by(config_.log_window) || peers_.contradict_own_clock();
 }
 
 // A stable checkpoint proves that this replica is behind. So do the reports of f+1 peers, as one of them is correct.

@@ -43,6 +43,10 @@ class Peers {
   // Whether the peer has sent a status recently. A peer that has sent none counts as heard when this replica started.
   bool is_heard(ReplicaId id) const;
   bool hears_quorum() const;
+  // Whether the clocks of f+1 peers differ from this replica's by more than the allowed skew.
+  bool contradict_own_clock() const {
+    return count([](const Peer& peer) { return peer.has_other_clock; }) >= config_.quorums.weak;
+  }
   // True for a while after the peer's link closes. By the end of that time, is_heard() is false for a dead peer.
   bool is_disconnected(ReplicaId id) const { return id != config_.self && links_.is_disconnected(id); }
   // Whether a backup of `view` has entered that view or a later one. One is enough: a Byzantine primary may give its
