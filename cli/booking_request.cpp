@@ -25,7 +25,9 @@ struct Answer : SendResult {
 };
 
 Answer ask(Sender& sender, const booking::Command& command, ClientProxy::Clock::duration timeout) {
-  const SendResult send_result = sender.send(booking::encode(command), timeout);
+  const bool only_reads = booking::describe_kind(command).shown_by.empty();
+  const SendResult send_result =
+      only_reads ? sender.read(booking::encode(command), timeout) : sender.write(booking::encode(command), timeout);
   return {send_result,
           send_result.has_result() ? booking::decode_result(send_result.outcome->results[0]) : std::nullopt};
 }
@@ -42,10 +44,9 @@ Answer ask_for_all_pages(Sender& sender, const booking::Show& show, ClientProxy:
   return answer;
 }
 
-// Returns the options of `book show` with which the user can see whether a command happened. Empty if it only reads.
+// Returns the options of `book show` with which the user can see whether a write happened.
 std::string show_flags_for(const booking::Command& command) {
   const std::string name(booking::describe_kind(command).shown_by);
-  if (name.empty()) return "";
   const auto* party = std::get_if<booking::Party>(&command);
   const Json value = party != nullptr ? Json(party->bookings.front()) : command_json(command)[name];
   if (value.is_null()) return "--" + name;
@@ -84,10 +85,10 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
     return "not sent, nothing has happened: " + why;
   }
   const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
-  const std::string question = show_flags_for(command);
-  if (question.empty()) return why + "; ask again";
-  return fmt::format("{}; it may have happened, or may still happen\n  ask with: {} show {}", why,
-                     command_for(cluster.dir, "book --as " + shell_word(as)), question);
+  if (!answer.final_at) return why + "; ask again";
+  return fmt::format("{}; it may have happened, or may still happen\n  from {} on, the answer is final; ask with: {} show {}",
+                     why, utc_text(answer.final_at->value), command_for(cluster.dir, "book --as " + shell_word(as)),
+                     show_flags_for(command));
 }
 
 Json answer_json(const Answer& answer, const std::string& client, const Clients& clients) {
@@ -101,6 +102,7 @@ Json answer_json(const Answer& answer, const std::string& client, const Clients&
                {"result", nullptr},
                {"replies", events::numbers_of(outcome.replicas)},
                {"sent", answer.is_sent()}};
+  if (answer.final_at && !answer.result) json["final_at_us"] = answer.final_at->value;
   if (!answer.result) return json;
   json.update(outcome_json(*answer.result, clients));
   if (const auto* view = std::get_if<booking::ClassesView>(&answer.result->view)) json["classes"] = view->classes;
@@ -303,9 +305,38 @@ Sender::Sender(const ClusterDir& cluster, const SendOptions& options)
   if (!receipt_file_.empty()) client_.want_receipts(kReceiptWait);
 }
 
-SendResult Sender::send(Bytes command, ClientProxy::Clock::duration timeout) {
+SendResult Sender::read(Bytes command, ClientProxy::Clock::duration timeout) {
   SendResult answer;
   client_.submit({std::move(command)}, timeout, [&](const RequestOutcome& outcome) { answer.outcome = outcome; });
+  await(answer);
+  return answer;
+}
+
+// An attempt that the group calls late or busy has done nothing, and never will. So another one follows.
+SendResult Sender::write(const Bytes& command, ClientProxy::Clock::duration timeout) {
+  using Clock = ClientProxy::Clock;
+  constexpr std::uint64_t kSecondUs = 1'000'000;
+  const Clock::time_point end = Clock::now() + timeout;
+  for (Clock::time_point now = end - timeout; now < end && !was_interrupted(); now = Clock::now()) {
+    SendResult answer;
+    client_.submit_calls({encode(CallHeader{}), command}, now, end - now,
+                         [&](const RequestOutcome& outcome) { answer.outcome = outcome; });
+    await(answer);
+    if (answer.is_sent()) answer.final_at = AgreedTime((client_.final_at().value / kSecondUs + 1) * kSecondUs);
+    if (!answer.outcome || answer.outcome->results.empty()) return answer;
+
+    std::vector<Bytes>& results = answer.outcome->results;
+    const std::optional<CallResult> call = decode_call_result(results.front());
+    if (!call || (call->status != CallStatus::deadline_passed && call->status != CallStatus::busy)) {
+      results.erase(results.begin());
+      return answer;
+    }
+    client_.forget_spent();  // so that it asks for the group's time again
+  }
+  return {};
+}
+
+void Sender::await(SendResult& answer) {
   const ClientProxy::Clock::time_point check_at = ClientProxy::Clock::now() + kProcessCheckDelay;
   bool has_checked = false;
   while (!answer.outcome && !was_interrupted()) {
@@ -316,7 +347,6 @@ SendResult Sender::send(Bytes command, ClientProxy::Clock::duration timeout) {
     if (!answer.is_sent() && answering_replicas() == 0 && is_stopped(cluster_)) break;
   }
   if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
-  return answer;
 }
 
 bool Sender::save_receipt(const RequestOutcome& outcome, Lines& text) {

@@ -10,6 +10,7 @@ namespace breakwater::cli {
 struct SendResult {
   RequestNumber sent;                     // the request's number, or 0 if nothing was sent
   std::optional<RequestOutcome> outcome;  // empty if the wait was cut short
+  std::optional<AgreedTime> final_at;     // of a write that was sent: see GroupClient::final_at()
 
   bool is_sent() const { return sent.value != 0; }
   bool has_result() const {
@@ -27,8 +28,10 @@ class Sender {
   // Throws UserError if a receipt is wanted, but the group signs no replies, or the file exists or is unwritable.
   Sender(const ClusterDir& cluster, const SendOptions& options);
 
-  // Sends, and waits for an outcome, an interrupt, or the end of all replicas. Without an outcome, do not send again.
-  SendResult send(Bytes command, ClientProxy::Clock::duration timeout);
+  // These send, and wait for an outcome, an interrupt, or the end of all replicas. A write gets a deadline. If it has
+  // no outcome, do not send it again.
+  SendResult read(Bytes command, ClientProxy::Clock::duration timeout);
+  SendResult write(const Bytes& command, ClientProxy::Clock::duration timeout);
   std::size_t answering_replicas() { return client_.proxy().announce_replies(); }
   // If a receipt is wanted, writes it atomically, and names it in `text`. Returns whether it wrote one.
   bool save_receipt(const RequestOutcome& outcome, Lines& text);
@@ -36,6 +39,8 @@ class Sender {
   int finish(int exit_code) const;
 
  private:
+  void await(SendResult& answer);
+
   const ClusterDir& cluster_;
   std::string receipt_file_;  // empty if no receipt is wanted
   std::string receipt_error_;

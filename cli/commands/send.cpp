@@ -21,12 +21,16 @@ CommandResult send_text(const GlobalOptions& options, const SendArguments& a) {
   catch_interrupts();
 
   Sender sender(cluster, a);
-  const SendResult send_result = sender.send(to_bytes(a.text), options.timeout_or(30));
+  const SendResult send_result = sender.write(to_bytes(a.text), options.timeout_or(30));
   if (!send_result.has_result()) {
-    const bool is_sent = send_result.is_sent();
-    return {{{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}},
-            is_sent ? Lines("unknown: it may have happened, or may still happen")
-                    : Lines("not sent, nothing has happened; see {}", command_for(cluster.dir, "status")),
+    Json json = {{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", send_result.is_sent()}};
+    if (!send_result.final_at)
+      return {json, Lines("not sent, nothing has happened; see {}", command_for(cluster.dir, "status")), kUnknown};
+    json["final_at_us"] = send_result.final_at->value;
+    return {json,
+            Lines("unknown: it may have happened, or may still happen; a command that you send from {} on sees whether "
+                  "it has",
+                  utc_text(send_result.final_at->value)),
             kUnknown};
   }
 

@@ -111,6 +111,7 @@ ViewNumber ClientProxy::current_view() const { return weak_quorum_value(claimed_
 
 void ClientProxy::announce() {
   last_requests_.clear();
+  claimed_times_.clear();
   announce_again();
 }
 
@@ -123,6 +124,15 @@ std::optional<RequestNumber> ClientProxy::spent(bool has_waited) const {
   const bool trusts_one = has_waited && quorums_.weak == 1;
   if (last_requests_.size() < (trusts_one ? 1 : quorums_.quorum)) return std::nullopt;
   return weak_quorum_value(last_requests_);
+}
+
+// The median of a quorum lies between the times of two correct replicas. Of two middle times, this takes the earlier
+// one, because a deadline that is too early only costs a second attempt.
+AgreedTime ClientProxy::group_time() const {
+  std::vector<AgreedTime> times;
+  for (const auto& [replica, time] : claimed_times_) times.push_back(time);
+  std::ranges::sort(times);
+  return times[(times.size() - 1) / 2];
 }
 
 void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& commands, Clock::time_point now,
@@ -174,6 +184,7 @@ Outcome ClientProxy::on_frame(ReplicaId from, ByteView frame, Clock::time_point 
   if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
     note_view(from, report->view, now);
     last_requests_[from] = report->last_request;
+    claimed_times_[from] = AgreedTime((report->clock_ms + report->agreed_time_ahead_ms) * 1000);
     if (routing_policy_->heard(from, *report)) redirect();
   }
   return Outcome::no_progress;

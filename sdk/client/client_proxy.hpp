@@ -87,6 +87,9 @@ class ClientProxy {
   // nothing until a quorum has answered since the last announce(). If the caller `has_waited` for a quorum, and no
   // replica may lie, one answer is enough, because the client may reach only one replica.
   std::optional<RequestNumber> spent(bool has_waited = false) const;
+  // The time that a slot would get, by the same answers: the replicas' clocks, or agreed time if that is ahead. The
+  // caller guarantees that spent() has a value.
+  AgreedTime group_time() const;
 
   // Sends the commands under `number`, which the caller has reserved (sdk/client/number_source.hpp). Every retry sends
   // the same bytes. Calls `done` once.
@@ -163,6 +166,7 @@ class ClientProxy {
   std::map<ReplicaId, ViewNumber> claimed_views_;
   ViewNumber highest_view_;                           // the highest current_view() in this configuration
   std::map<ReplicaId, RequestNumber> last_requests_;  // each replica's answer since the last announce()
+  std::map<ReplicaId, AgreedTime> claimed_times_;     // from the same answers
   std::optional<AuthSender> auth_sender_;
   RetransmissionTimer timer_;
   Clock::time_point next_leader_search_;

@@ -53,6 +53,13 @@ void GroupClient::submit(std::vector<Bytes> commands, Clock::time_point now, Clo
   session_.submit(std::move(commands), now, timeout, std::move(done));
 }
 
+// A primary may put a slot's time ahead by the allowed skew, and must not make a call late in that way.
+void GroupClient::submit_calls(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
+                               ClientProxy::Done done) {
+  must_drive_ = true;
+  session_.submit(std::move(commands), now, timeout, std::move(done), max_clock_skew());
+}
+
 void GroupClient::receive(Clock::time_point now) {
   must_drive_ = true;
   proxy_.receive(now);

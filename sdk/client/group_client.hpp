@@ -39,6 +39,11 @@ class GroupClient {
 
   // Like ClientSession::submit(). drive() sends the request.
   void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done);
+  // Like submit(), for whole calls (core/sessions/call.hpp). Their headers get a deadline soon after the timeout.
+  void submit_calls(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
+                    ClientProxy::Done done);
+  // A read that begins after this time shows whether those calls have executed (docs/design/calls.md).
+  AgreedTime final_at() const { return session_.latest_deadline().plus(2 * max_clock_skew().count()); }
   // Handles a bounded number of the frames that have arrived. Does not block.
   void receive(Clock::time_point now);
   // Sends what is due, and follows the chain. With `may_discover`, a client that reaches no quorum asks whether it has
@@ -77,6 +82,9 @@ class GroupClient {
     Roster roster;
     Ed25519Checker checker;
   };
+  std::chrono::microseconds max_clock_skew() const {
+    return std::chrono::milliseconds(chain().latest().configuration.protocol.max_clock_skew_ms);
+  }
   void expect_same_wire_version() const;
   ReplicaLinks::Outcome on_reconfigurations(const ChainResponse& answer);
   Clock::time_point search_due(Clock::time_point planned) const;

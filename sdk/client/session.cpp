@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/sessions/call.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -10,11 +12,11 @@ constexpr auto kWaitForQuorum = std::chrono::milliseconds(100);  // wait for mor
 }  // namespace
 
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
-                           ClientProxy::Done done) {
+                           ClientProxy::Done done, std::optional<Clock::duration> grace) {
   ++outstanding_;
   std::uint64_t work = kMinRequestWork + kMaxRequestHeadBytes;
   for (const Bytes& command : commands) work += 4 + command.size();
-  waiting_.push_back({std::move(commands), now, now + timeout, std::move(done), std::min(work, kCreditWindow)});
+  waiting_.push_back({std::move(commands), now, now + timeout, std::move(done), std::min(work, kCreditWindow), grace});
 }
 
 std::expected<void, std::string> ClientSession::drive(Clock::time_point now) {
@@ -40,6 +42,8 @@ void ClientSession::ask_for_spent(Clock::time_point now) {
   else first_question_ = now;
   if (spent_) {
     is_asking_ = false;
+    answered_at_ = now;
+    time_of_answer_ = client_.group_time();
   } else if (!is_asking_ || now >= next_question_) {
     if (is_asking_) client_.announce_again();
     else client_.announce();
@@ -61,7 +65,20 @@ void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_dead
   }
 }
 
+void ClientSession::set_deadlines(Waiting& request, Clock::time_point now) {
+  const Clock::time_point end = std::min(request.deadline, now + kLongestDeadline) + *request.grace;
+  const AgreedTime deadline = time_of_answer_.plus((end - answered_at_) / std::chrono::microseconds(1));
+  latest_deadline_ = std::max(latest_deadline_, deadline);
+  for (std::size_t at = 0; at < request.commands.size();) {
+    CallHeader header = decode_call_header(request.commands[at]).value();
+    header.deadline = deadline;
+    request.commands[at] = encode(header);
+    at += 1 + header.commands;
+  }
+}
+
 void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_point now) {
+  if (waiting.grace) set_deadlines(waiting, now);
   const auto request = std::make_shared<const Waiting>(std::move(waiting));
   const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request->submitted);
   work_in_flight_ += request->work;

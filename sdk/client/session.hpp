@@ -25,7 +25,15 @@ class ClientSession {
 
   // `done` is called once, from drive() or ClientProxy::receive(); it may submit again. When a request was given up
   // before it was sent, its outcome has the number 0: it did not run.
-  void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done);
+  //
+  // With `grace`, the commands must be whole calls. Each gets a deadline when the request leaves: `grace` after the end
+  // of the timeout, or after kLongestDeadline if that is sooner. It counts from the group's own time, so it is right even
+  // if this machine's clock is wrong, or agreed time is ahead.
+  static constexpr std::chrono::seconds kLongestDeadline{45};
+  void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done,
+              std::optional<Clock::duration> grace = {});
+  // The latest deadline that a request has got in this way.
+  AgreedTime latest_deadline() const { return latest_deadline_; }
   // Sends the requests that are ready and gives up those that timed out. It is cheap; call it every few milliseconds,
   // with ClientProxy::drive(). Returns a one-line error if it cannot take request numbers; the waiting requests then
   // end as not sent.
@@ -43,9 +51,11 @@ class ClientSession {
     Clock::time_point submitted, deadline;
     ClientProxy::Done done;
     std::uint64_t work;  // an upper bound on work_of() this request
+    std::optional<Clock::duration> grace;
   };
   void ask_for_spent(Clock::time_point now);
   void give_up(Clock::time_point now, Clock::time_point latest_deadline);
+  void set_deadlines(Waiting& request, Clock::time_point now);
   void send(RequestNumber number, Waiting waiting, Clock::time_point now);
 
   ClientProxy& client_;
@@ -55,7 +65,9 @@ class ClientSession {
   std::uint64_t work_in_flight_ = 0;
   bool is_asking_ = false;  // asking the group which numbers are spent
   std::optional<RequestNumber> spent_;
-  Clock::time_point first_question_, next_question_;
+  Clock::time_point first_question_, next_question_, answered_at_;
+  AgreedTime time_of_answer_;  // the group's time at `answered_at_`
+  AgreedTime latest_deadline_;
 };
 
 }  // namespace breakwater
