@@ -17,10 +17,13 @@ const POLL_INTERVAL_MS = 500,
 const LONG_ANSWER_BYTES = 100000; // after such an answer, the gateway may have more
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
-const addressToken = inAddress("token"),
-  token = settings.token ?? addressToken;
-// Each address of this page keeps the token, so that it can be loaded again.
-const addressWith = (more) => `#${new URLSearchParams({ ...(addressToken && { token: addressToken }), ...more })}`;
+const addressWith = (more) => `#${new URLSearchParams(more)}`;
+// The token moves from the address to this tab's storage. So the page can be loaded again, and a copied link lacks it.
+if (inAddress("token")) {
+  sessionStorage.setItem("token", inAddress("token"));
+  history.replaceState(null, "", addressWith(inAddress("at") ? { at: inAddress("at") } : {}));
+}
+const token = settings.token ?? (settings.exported ? null : sessionStorage.getItem("token"));
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
 const drawDiagram = makeDiagramPanel(byId("messages"));
@@ -173,7 +176,7 @@ for (const name of Object.keys(TABS)) {
   );
 }
 addEventListener("hashchange", () =>
-  isRefused || inAddress("token") !== addressToken ? location.reload() : followLink(),
+  isRefused || inAddress("token") ? location.reload() : followLink(),
 );
 addEventListener("resize", draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
