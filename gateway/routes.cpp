@@ -21,7 +21,7 @@ std::string name_in(const std::string& host) {
 // Guards against DNS rebinding: a foreign page in the user's browser can reach loopback under a name that its owner
 // points here. So a request that such a page could send must name an address, "localhost" or one of our names.
 bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, const std::set<std::string>& names,
-                          const std::string& token) {
+                          const std::string* token) {
   if (request.path == "/healthz" || request.path == "/readyz" || request.method == "OPTIONS")
     return false;  // these responses hold no secret
   const std::string name = name_in(request.host);
@@ -32,7 +32,7 @@ bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, 
   // Nobody can register the name of a Kubernetes Service in the public DNS.
   if (!server.is_on_loopback() && (name.ends_with(".svc") || name.ends_with(".svc.cluster.local"))) return false;
   return std::ranges::none_of(names, [&](const std::string& ours) { return to_lower(name_in(ours)) == name; }) &&
-         !carries_token(request, token);
+         (token == nullptr || !carries_token(request, *token));
 }
 
 // Whether a page of another origin sent this request, other than by a link to / or /receipt. Images send no Origin.
@@ -111,7 +111,7 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 }  // namespace
 
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
-  return guarded_routes(server, routes_of(site), site.names, site.auth.gateway_token);
+  return guarded_routes(server, routes_of(site), site.names, &site.auth.gateway_token);
 }
 
 HttpResponse page_response(std::string html) {
@@ -122,8 +122,8 @@ HttpResponse page_response(std::string html) {
 }
 
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
-                                   std::string token) {
-  return [&server, routes = std::move(routes), names = std::move(names), token = std::move(token)](
+                                   const std::string* token) {
+  return [&server, routes = std::move(routes), names = std::move(names), token](
              const HttpRequest& request, const HttpServer::Respond& respond) {
     if (const std::string name = name_in(request.host); may_be_dns_rebinding(request, server, names, token)) {
       return respond(

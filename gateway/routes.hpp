@@ -22,9 +22,10 @@ struct RouteContext {
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site);
 
 // Serves the routes, but not to the pages of other origins. A request's Host must be one of `names`, "localhost" or an
-// IP address, unless the request carries `token`. It leaves Route::access to the routes' handlers.
+// IP address, unless the request carries `*token`, which must outlive the handler. It leaves Route::access to the
+// routes' handlers.
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
-                                   std::string token);
+                                   const std::string* token = nullptr);
 
 // A response with an HTML page. It forbids frames, in which a foreign page could trick the viewer into a click.
 HttpResponse page_response(std::string html);

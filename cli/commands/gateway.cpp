@@ -36,14 +36,16 @@ struct GatewayArguments {
   std::optional<gateway::CertificateMonitor> certificate;  // loaded from --tls-cert and --tls-key
 };
 
-struct TokenFiles {
-  std::string gateway, dashboard;  // empty if there is no such file
+struct Tokens {
+  gateway::Token gateway;
+  gateway::DashboardToken dashboard;
 };
 
 // Tells the user where the gateway listens, and which tokens it needs. Output that is no terminal may go to a log that
 // others read, so it has the dashboard's token only under fault injection, which is for experiments.
 CommandResult site_result(std::string address, bool uses_tls, const gateway::RouteContext& site,
-                          gateway::BookingApi* booking_api, const TokenFiles& files) {
+                          gateway::BookingApi* booking_api, const Tokens& tokens) {
+  const std::string gateway_file = tokens.gateway.file(), dashboard_file = tokens.dashboard.file();
   if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse 0.0.0.0
   const std::string url = (uses_tls ? "https://" : "http://") + address;
   const bool shows_token = site.plugin != nullptr || ::isatty(STDOUT_FILENO) != 0;
@@ -51,8 +53,8 @@ CommandResult site_result(std::string address, bool uses_tls, const gateway::Rou
 
   Lines text("the dashboard is at {}", dashboard);
   if (!shows_token && !site.auth.trusts_direct_calls) {
-    if (files.dashboard.empty()) text.add("no file can hold the dashboard's token; set TMPDIR to a writable place");
-    else text.add("to open it, add #token=TOKEN to that address, with the token in {}", files.dashboard);
+    if (dashboard_file.empty()) text.add("no file can hold the dashboard's token; set TMPDIR to a writable place");
+    else text.add("to open it, add #token=TOKEN to that address, with the token in {}", dashboard_file);
   }
   if (site.is_live) text.add("also serving {}/metrics, /readyz and /healthz", url);
   const bool serves_bookings = booking_api != nullptr && booking_api->read_replica() != nullptr;
@@ -61,30 +63,32 @@ CommandResult site_result(std::string address, bool uses_tls, const gateway::Rou
   if (site.auth.trusts_direct_calls)
     text.add("anyone on this machine may {} without a token; do not put a proxy in front of this gateway", verbs);
   else if (serves_bookings)
-    text.add("to {} them, send 'Authorization: Bearer TOKEN' with the token in {}", verbs, files.gateway);
+    text.add("to {} them, send 'Authorization: Bearer TOKEN' with the token in {}", verbs, gateway_file);
 
   return {{{"url", url},
            {"board", dashboard},
            {"token", shows_token ? Json(site.auth.dashboard_token) : Json(nullptr)},
-           {"token_file", or_null(files.gateway)},
-           {"dashboard_token_file", or_null(files.dashboard)}},
+           {"token_file", or_null(gateway_file)},
+           {"dashboard_token_file", or_null(dashboard_file)}},
           text};
 }
 
 int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
-               const gateway::RouteContext& site, const TokenFiles& token_files,
+               const gateway::RouteContext& site, Tokens& tokens,
                gateway::BookingApi* booking_api = nullptr) {
   catch_interrupts();
   if (a.certificate) {
     server.use_tls(a.certificate->certificate());
     a.certificate->tick();
   }
-  options.printer().print(site_result(server.address(), a.certificate.has_value(), site, booking_api, token_files));
+  options.printer().print(site_result(server.address(), a.certificate.has_value(), site, booking_api, tokens));
   notify_systemd("READY=1\nSTATUS=serving");
 
   const auto should_stop = [&] {
     if (booking_api != nullptr) booking_api->tick();
     if (a.certificate) a.certificate->tick();
+    tokens.gateway.reload();
+    tokens.dashboard.reload();
     if (!was_interrupted()) return false;
     if (!server.is_stopping()) {
       exit_on_next_interrupt();
@@ -141,11 +145,11 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
 
   gateway::HttpServer server(a.listen, own_files(cluster));
   // Under fault injection, the dashboard's token goes into logs, so it must not outlive the process.
-  gateway::DashboardToken dashboard_token;
-  if (!kHasLab || !cluster.config.fault_injection) dashboard_token.keep_in_file(cluster.dir);
-  gateway::Auth auth{"", dashboard_token.text(), trusts_direct_calls(a, server)};
+  Tokens tokens;
+  if (!kHasLab || !cluster.config.fault_injection) tokens.dashboard.keep_in_file(cluster.dir);
+  const gateway::Auth auth{tokens.gateway.text(), tokens.dashboard.text(), trusts_direct_calls(a, server)};
   const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
-  if (!token_file.empty()) auth.gateway_token = gateway::token_from(token_file);
+  if (!token_file.empty()) tokens.gateway.keep_in(token_file);
   const auto probe_timeout = std::min<std::chrono::milliseconds>(options.timeout_or(10), gateway::kMaxProbeTimeout);
   std::optional<gateway::BookingApi> booking_api;
   if (options.program.books()) {
@@ -164,7 +168,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   if (a.certificate) a.certificate->record_in(cluster.dir);
   return serve_site(options, a, server,
                     {event_buffer, true, plugin.get(), {a.names.begin(), a.names.end()}, auth, monitoring.routes()},
-                    {token_file, dashboard_token.file().string()}, booking_api ? &*booking_api : nullptr);
+                    tokens, booking_api ? &*booking_api : nullptr);
 }
 
 int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway::EventBuffer& event_buffer) {
@@ -192,11 +196,11 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   end_silence_watch();
   queue_stderr();
   gateway::HttpServer server(a.listen);
-  gateway::DashboardToken dashboard_token;  // a recording may be of a real group's log
-  dashboard_token.keep_in_file(std::nullopt);
-  const gateway::Auth auth{"", dashboard_token.text(), trusts_direct_calls(a, server)};
+  Tokens tokens;
+  tokens.dashboard.keep_in_file(std::nullopt);  // a recording may be of a real group's log
+  const gateway::Auth auth{tokens.gateway.text(), tokens.dashboard.text(), trusts_direct_calls(a, server)};
   return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, auth},
-                    {"", dashboard_token.file().string()});
+                    tokens);
 }
 
 }  // namespace
@@ -241,8 +245,8 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   add_for_bookings("--operator", a->operator_client,
                    "the operator whose key lets callers open and close voyages and suites");
   add_for_bookings("--token-file", a->token_file,
-                   "callers need the token in this private file to read and write bookings; a missing file is created "
-                   "(default: gateway-token in the cluster directory)");
+                   "callers need the token in this private file to read and write bookings; it is created if missing, "
+                   "and read again when it changes (default: gateway-token in the cluster directory)");
   command.needs(kRunningGroup).runs([&options, a] { return run_gateway(options, *a); });
 }
 

@@ -117,11 +117,28 @@ bool Auth::grants(Access access, const HttpRequest& request) const {
   std::unreachable();
 }
 
+static HttpResponse while_granted(HttpResponse stream, const Auth& auth, Access access, const HttpRequest& request) {
+  HttpRequest credentials;  // a stream may live long, so it keeps nothing else of its request
+  credentials.headers["authorization"] = request.header("authorization").value_or("");
+  stream.more = [=, more = std::move(stream.more), of_tokens = Auth{auth.gateway_token, auth.dashboard_token}] {
+    if (!of_tokens.grants(access, credentials)) throw StreamAborted();
+    return more();
+  };
+  return stream;
+}
+
 void Auth::serve(const Route& route, RouteCall call) const {
   if (!grants(route.access, call.request))
     return call.respond(no_token_response(advice_for(route.access, trusts_direct_calls)));
   call.may_see_names = route.access != Access::anyone || grants(Access::either_token, call.request);
-  route.handler(call);
+  const bool needs_token = call.may_see_names && (!trusts_direct_calls || is_forwarded(call.request));
+  if (!needs_token || route.method != "GET") return route.handler(call);
+
+  const Access access = route.access == Access::anyone ? Access::either_token : route.access;
+  const HttpServer::Respond respond = [*this, access, &request = call.request, send = call.respond](HttpResponse out) {
+    send(out.more ? while_granted(std::move(out), *this, access, request) : std::move(out));
+  };
+  route.handler({call.request, std::move(call.words), respond, call.may_see_names});
 }
 
 }  // namespace breakwater::gateway

@@ -45,13 +45,14 @@ bool require_token(const RouteCall& call, const std::string& token, const std::s
 // Whether the request has a field that proxies add, such as Forwarded, X-Forwarded-For or Via.
 bool is_forwarded(const HttpRequest& request);
 
-// Decides who may call a route of the gateway.
+// Decides who may call a route of the gateway. The server's thread may change the tokens at any time.
 struct Auth {
-  std::string gateway_token, dashboard_token;  // an empty one admits nobody
-  bool trusts_direct_calls = false;            // --no-auth: only forwarded requests need a token
+  const std::string &gateway_token, &dashboard_token;  // an empty one admits nobody
+  bool trusts_direct_calls = false;                    // --no-auth: only forwarded requests need a token
 
   bool grants(Access access, const HttpRequest& request) const;
   // Calls the route's handler if the caller has its access. Otherwise it answers 401, whatever the request is about.
+  // If the response is a stream, it is cut off when the caller's token is replaced.
   void serve(const Route& route, RouteCall call) const;
 };
 

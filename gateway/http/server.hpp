@@ -69,7 +69,7 @@ class HttpServer {
   // longer than the time for which pools and load balancers keep an idle connection, commonly 60 to 600 seconds.
   static constexpr std::chrono::seconds kIdleTimeout{620};
 
-  // Sends the response. Call it once, from any thread, while the server exists.
+  // Sends the response. Call it once, from any thread, while the server exists. The request lives until then.
   using Respond = std::function<void(HttpResponse)>;
   using Handler = std::function<void(const HttpRequest&, Respond)>;
   // Sees every answer when its header is written, and the time since the request was whole. If the server refuses a

@@ -155,8 +155,7 @@ gateway::HttpServer::Handler make_lab_site(const gateway::HttpServer& server, co
       call.respond(play_file(call.request.body));
   };
   return gateway::guarded_routes(
-      server, {{"GET", "/", [page](const RouteCall& call) { call.respond(page); }}, {"POST", "/lab/play", play}}, {},
-      "");
+      server, {{"GET", "/", [page](const RouteCall& call) { call.respond(page); }}, {"POST", "/lab/play", play}}, {});
 }
 
 }  // namespace breakwater::scenario
