@@ -192,7 +192,25 @@ std::optional<Result> decode_result(ByteView bytes) {
   return result;
 }
 
-std::optional<Result> show_all_pages(Show show, const std::function<std::optional<Result>(const Show&)>& ask) {
+namespace {
+
+using Ask = std::function<std::optional<Result>(const Show&)>;
+
+const VoyageView* list_in(const std::optional<Result>& result) {
+  return result ? std::get_if<VoyageView>(&result->view) : nullptr;
+}
+
+// Sorted.
+std::vector<BookingId> bookings_in(const VoyageView& list) {
+  std::vector<BookingId> bookings;
+  for (const SuiteView& suite : list.suites) {
+    if (suite.booking) bookings.push_back(*suite.booking);
+  }
+  std::ranges::sort(bookings);
+  return bookings;
+}
+
+std::optional<Result> read_pages_once(Show show, const Ask& ask) {
   std::vector<SuiteView> suites;
   for (;;) {
     std::optional<Result> result = ask(show);
@@ -206,6 +224,31 @@ std::optional<Result> show_all_pages(Show show, const std::function<std::optiona
       return result;
     }
     show.after = suites.back().suite;
+  }
+}
+
+}  // namespace
+
+// Each page is read at its own slot, so a pass can meet a booking that moves twice, or miss it. A pass counts if it has
+// no booking twice, and lacks none that both its neighbours have. Sales and cancellations never spoil a pass.
+std::optional<Result> show_all_pages(const Show& show, const Ask& ask) {
+  std::optional<Result> pass = read_pages_once(show, ask), candidate;
+  if (list_in(pass) == nullptr || list_in(pass)->suites.size() <= kSuitesPerPage) return pass;
+
+  for (std::vector<BookingId> before = bookings_in(*list_in(pass)), missing;;) {
+    pass = read_pages_once(show, ask);
+    if (list_in(pass) == nullptr) return pass;
+    std::vector<BookingId> now = bookings_in(*list_in(pass));
+    const auto is_back = [&](const BookingId& id) { return std::ranges::binary_search(now, id); };
+    if (candidate && std::ranges::none_of(missing, is_back)) return candidate;
+
+    before.erase(std::ranges::unique(before).begin(), before.end());
+    missing.clear();
+    std::ranges::set_difference(before, now, std::back_inserter(missing));
+    const bool has_none_twice = std::ranges::adjacent_find(now) == now.end();
+    if (has_none_twice && missing.empty()) return pass;
+    candidate = has_none_twice ? std::move(pass) : std::nullopt;
+    before = std::move(now);
   }
 }
 
