@@ -1,13 +1,13 @@
 # Builds the image from source (docs/operate/kubernetes.md):
 #   docker build -f Containerfile -t localhost/breakwater .
 # The base must be Debian 12 or 13.
-ARG BASE=debian:12-slim
+ARG BASE=docker.io/library/debian:12-slim
 
 FROM ${BASE} AS build
 WORKDIR /source
 # The tools come first, so that a change of the sources does not install them again.
 # Debian's GCC and CMake are too old, so scripts/setup takes those of conda-forge.
-COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY scripts/setup scripts/
 COPY scripts/dev/env.sh scripts/dev/
 COPY scripts/environments scripts/environments

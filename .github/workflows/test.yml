@@ -17,10 +17,10 @@ jobs:
       options: --init # it reaps the replicas that the tests detach
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl bzip2
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$PWD"
-      - uses: mamba-org/setup-micromamba@v2 # it installs GCC, CMake and the linters
-      - uses: actions/setup-node@v4
+      - uses: mamba-org/setup-micromamba@v3 # it installs GCC, CMake and the linters
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: .ci/run

@@ -19,9 +19,7 @@ install(DIRECTORY ${made}/man1 DESTINATION share/man)
 install(FILES ${made}/bash DESTINATION share/bash-completion/completions RENAME breakwater)
 install(FILES ${made}/zsh DESTINATION share/zsh/vendor-completions RENAME _breakwater)
 install(FILES ${made}/fish DESTINATION share/fish/vendor_completions.d RENAME breakwater.fish)
-install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/breakwater)
-install(DIRECTORY docs DESTINATION share/doc/breakwater PATTERN reference EXCLUDE)  # only input for scripts/dev/reference
-install(DIRECTORY lab/scenario/attacks lab/scenario/lessons DESTINATION share/doc/breakwater)
+include(${CMAKE_CURRENT_LIST_DIR}/manual.cmake)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_INSTALL_CMAKE_PROJECTS ${PROJECT_BINARY_DIR} breakwater program /)

@@ -1,4 +1,4 @@
-# The cross compiler of the preset `arm64`. It is one release behind gcc.yml.
+# The cross compiler of the preset `arm64`. conda-forge has no GCC 16 of this kind yet.
 channels:
   - conda-forge
 dependencies:

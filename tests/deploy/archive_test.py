@@ -12,7 +12,7 @@ import subprocess
 import tarfile
 import unittest
 
-from deploy.package.debian import expect_debian_build, installing, run
+from deploy.package.debian import expect_debian_build, installing, run, run_path_of
 from rig import PROGRAM, ROOT, SharedClusterTest, get, wait_until
 from rig.cluster import kill_process
 
@@ -78,6 +78,10 @@ class Archive(SharedClusterTest):
         packages = re.findall(r"(?m)^(\S+) +\S+ +\d\S*$", (self.unpacked / "NOTICES").read_text())
         self.assertLessEqual({"libc6", "libzmq5", "liblmdb0", "libcli11-dev", "libjs-dygraphs"}, set(packages))
         self.assertEqual([p for p in packages if not (self.unpacked / f"share/licenses/{p}.txt").stat().st_size], [])
+
+    def test_nothing_looks_for_libraries_outside_the_archive(self):
+        for file in [*self.unpacked.glob("libexec/*"), *self.unpacked.glob("lib/*")]:
+            self.assertLessEqual(set(run_path_of(file)), {"$ORIGIN/../lib/breakwater", "$ORIGIN/.", "$ORIGIN"}, file)
 
     def test_a_link_to_the_program_works_and_a_copy_explains_itself(self):
         link, copy = self.cluster.tmp / "link", self.cluster.tmp / "copy"

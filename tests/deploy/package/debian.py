@@ -23,6 +23,12 @@ def run(*words):
     return done.stdout
 
 
+def run_path_of(file):
+    """Returns the entries of its RUNPATH and RPATH. An empty one stands for the current directory."""
+    paths = re.findall(r"Library r(?:un)?path: \[(.*)\]", run("readelf", "--dynamic", file))
+    return [entry for path in paths for entry in path.split(":")]
+
+
 def expect_debian_build():
     """Raises SkipTest if this machine or this build cannot have a package or an archive."""
     for tool, package in TOOLS.items():

@@ -7,8 +7,10 @@ import subprocess
 import tempfile
 import unittest
 
-from deploy.package.debian import make_package, run
+from deploy.package.debian import make_package, run, run_path_of
 from rig import PROGRAM, ROOT
+
+MANUAL = "usr/share/doc/breakwater"
 
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
 COMMON = {
@@ -79,15 +81,12 @@ class Package(unittest.TestCase):
             "usr/share/zsh/vendor-completions/_breakwater",
             "usr/share/fish/vendor_completions.d/breakwater.fish",
         }
-        documents |= {
-            f"usr/share/doc/breakwater/{folder}/{file.name}"
-            for folder in ("attacks", "lessons")
-            for file in ROOT.glob(f"lab/scenario/{folder}/*.toml")
-        }
         runtime = {"usr/lib/breakwater/libstdc++.so.6", "usr/lib/breakwater/libgcc_s.so.1"}
         self.assertTrue(runtime <= set(modes) or "libstdc++6 (>= 16" in self.field("Depends"))
+        linked = {name for name in modes if name.startswith("usr/share/doc/breakwater/")} - documents
+        self.assertEqual([name for name in linked if not (ROOT / name.split("/", 4)[4]).is_file()], [])
         self.assertEqual(
-            set(modes) - runtime,
+            set(modes) - runtime - linked,
             documents
             | {
                 "usr/bin/breakwater",
@@ -96,8 +95,24 @@ class Package(unittest.TestCase):
                 "usr/lib/tmpfiles.d/breakwater.conf",
             },
         )
-        self.assertEqual({name for name, mode in modes.items() if mode != "-rw-r--r--"}, {"usr/bin/breakwater"})
-        self.assertEqual(modes["usr/bin/breakwater"], "-rwxr-xr-x")
+        programs = dict.fromkeys(["usr/bin/breakwater", f"{MANUAL}/deploy/kubernetes/group"], "-rwxr-xr-x")
+        self.assertEqual({name: mode for name, mode in modes.items() if mode != "-rw-r--r--"}, programs)
+
+    def test_the_manual_has_what_it_links_to_and_what_its_commands_use(self):
+        manual, missing = self.root / MANUAL, []
+        for page in manual.rglob("*.md"):
+            text = page.read_text()
+            targets = [page.parent / link for link in re.findall(r"\]\(([^)#:]+)[)#]", text)]
+            if page.parent.name in ("use", "integrate", "operate"):
+                folders = r"deploy/ansible|deploy/kubernetes|sdk/examples|sdk/python|lab/scenario"
+                targets += [manual / path for path in re.findall(rf"(?:{folders})[\w/]*(?:\.\w+)?", text)]
+            missing += [(page.name, str(target)) for target in targets if not target.exists()]
+        self.assertEqual(missing, [])
+
+    def test_the_program_looks_for_libraries_only_beside_itself(self):
+        """The image takes these same files."""
+        for file in [self.root / "usr/bin/breakwater", *self.root.glob("usr/lib/breakwater/*")]:
+            self.assertLessEqual(set(run_path_of(file)), {"$ORIGIN/../lib/breakwater", "$ORIGIN/.", "$ORIGIN"}, file)
 
     def test_the_program(self):
         program = self.root / "usr/bin/breakwater"
