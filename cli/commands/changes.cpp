@@ -11,6 +11,7 @@
 #include "gateway/feed/embedded_learner.hpp"
 #include "gateway/feed/log_end.hpp"
 #include "gateway/feed/read_model.hpp"
+#include "gateway/feed/superseded_copies.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -20,7 +21,6 @@ namespace {
 struct ChangesArguments {
   std::string after = "0", to, as;
   bool follow = false, checkpoint = false, allows_stale = false;
-  bool rebuilds = false;  // this run emptied the database; refill it from a snapshot if old events are gone
 };
 
 std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
@@ -36,43 +36,34 @@ class ChangeReader {
       : options_(options),
         a_(arguments),
         cluster_(cluster),
-        at_(after),
+        given_(after),
         model_(open_model(cluster, a_, options.timeout_or(30))),
-        learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
-    if (model_) at_ = {model_->position()};
-    if (model_ && a_.checkpoint && at_.slot > 0)
-      warn("--checkpoint counts only for an empty database; this one continues after slot {}", at_.slot);
+        learner_(cluster, {"changes", a_.as, a_.follow}) {
+    if (model_) given_ = model_->position().id;
+    if (model_ && a_.checkpoint && given_.slot > 0)
+      warn("--checkpoint counts only for an empty database; this one continues after slot {}", given_.slot);
   }
 
-  // Returns the exit code, or nothing if the database was emptied, and a new reader must fill it.
+  // Returns the exit code, or nothing if the learner has discarded its log, and a new reader must judge the database.
   std::optional<int> run() {
     try {
       return read();
     } catch (const HistoryDiscarded&) {
-      if (!model_)
-        return fail(kRefused,
-                    "the group does not have the history of the earlier events; begin again with --checkpoint");
-      model_->reset(model_name_);
-      if (was_interrupted()) return kUnknown;
-      warn("the database held a history that the group does not have; its tables are rebuilt");
-      return std::nullopt;
+      if (model_) return std::nullopt;
+      return refuse("the group does not have the history of the earlier events");
     }
   }
 
  private:
   using Clock = std::chrono::steady_clock;
+  using Standing = feed::Journal::Standing;
   struct HistoryDiscarded : std::exception {};
   static constexpr std::chrono::milliseconds kPause{10};
   // A commit writes every index page that was touched, so large transactions are much cheaper for each event.
   static constexpr std::size_t kPageBytes = std::size_t{256} << 10, kTransactionBytes = std::size_t{64} << 20;
 
   int read() {
-    expect_same_history();
-    const std::optional<feed::EventId> position = ids_.position_of(at_);
-    const feed::EventId given = at_;
-    const std::string refusal = fmt::format("{}; begin again with --checkpoint", ids_.why_refused(given));
-    if (!position) return fail(kRefused, refusal);
-    at_ = *position;
+    if (!take_given_position()) return refuse_given();
 
     // Signals are caught only from here on. Opening a locked database may take for ever, and Ctrl-C must end that.
     catch_interrupts();
@@ -86,44 +77,87 @@ class ChangeReader {
           {{"no_answer", "too few replicas answer even for a stale result, or those that do lack the next slot",
             "see 'breakwater status'; after a restore, take the new cluster.toml"}});
     }
-    if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
+
+    ids_ = learner_.progress().ids;  // nothing is printed yet, and a database's position has its mark
+    feed::remove_superseded_copies(cluster_.dir / "followers", journal_, ids_.first_slot);
     const std::uint64_t end = learner_.progress().span.last;
-    if (needs_confirmed_end() && !model_ && given.slot > end)
+    const bool is_beyond_end = !a_.allows_stale && given_.slot > end;
+    if (!take_given_position() || feed::is_of_later_restore(given_, learner_.progress().group_slot))
+      return refuse_given();
+    if (model_) {
+      if (is_beyond_end || !is_database_of_this_log()) rebuild_database();
+      return copy_events();
+    }
+    if (is_beyond_end)
       return fail(kRefused,
                   fmt::format("--after {}: this group's log ends with slot {}; check that position", a_.after, end));
-    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // nothing is printed yet, so changed ids do no harm
-    return copy_events();
+    return journal_.standing_of(at_) == Standing::other_history ? refuse(feed::kOfOtherHistory) : copy_events();
+  }
+
+  // Returns false if the id that the user gave cannot be of this log.
+  bool take_given_position() {
+    const std::optional<feed::Position> position = model_ ? model_->position() : ids_.position_of(given_);
+    at_ = position.value_or(at_);
+    return position.has_value();
+  }
+
+  int refuse_given() const {
+    const bool is_discarded = ids_.is_rebuilt(given_.slot) && given_.slot > ids_.first_slot;
+    return refuse(is_discarded ? feed::kOfOtherHistory : feed::kOfOtherGroup);
+  }
+
+  static int refuse(std::string_view why) {
+    return fail(kRefused, fmt::format("{}; begin again with --checkpoint", why));
+  }
+
+  // A database that lacks a mark gets one, if its rows fit. If its next events are gone, copy_events() says so.
+  bool is_database_of_this_log() {
+    const feed::Journal::Span span = learner_.progress().span;
+    if (at_.mark != feed::kNoMark) return journal_.standing_of(at_) != Standing::other_history;
+    if (at_.id.slot == 0 || at_.id.slot > span.last || span.has_lost(at_.id)) return true;
+    if (!model_->agrees_with(journal_)) return false;
+    take([](const auto&) {}, {at_.id, journal_.mark_at(at_.id.slot)});
+    return true;
+  }
+
+  void rebuild_database() {
+    model_->reset();
+    at_ = model_->position();
+    is_rebuilding_ = true;
+    warn("the database may hold a history that the group does not have; its tables are rebuilt");
   }
 
   // Copies the events up to the slot that the learner has reached. With --follow, it goes on until it is interrupted.
   int copy_events() {
     const std::uint64_t end = learner_.progress().span.last;
     if (a_.checkpoint && !model_) take_checkpoint();
-    const std::uint64_t first = std::min(at_.slot, end);
+    const std::uint64_t first = std::min(at_.id.slot, end);
     std::optional<ProgressLine> progress(std::in_place, "slots copied", end - first);
     while (!was_interrupted() && printer_.flush()) {
-      if (at_.slot >= end) progress.reset();
-      if (progress) progress->show(at_.slot - std::min(at_.slot, first));
+      if (at_.id.slot >= end) progress.reset();
+      if (progress) progress->show(at_.id.slot - std::min(at_.id.slot, first));
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       expect_same_history();
-      const bool has_more = at_ < feed::EventId{now.span.last};
-      const bool is_database_empty = model_ && at_.slot == 0;
-      if (has_more && is_database_empty && (a_.checkpoint || (a_.rebuilds && now.span.has_lost(at_)))) {
+      const bool has_more = at_.id < feed::EventId{now.span.last};
+      const bool is_database_empty = model_ && at_.id.slot == 0;
+      if (has_more && is_database_empty && (a_.checkpoint || (is_rebuilding_ && now.span.has_lost(at_.id)))) {
         take_checkpoint();
         continue;
       }
-      if (has_more && !take_page()) {
+      const Standing standing = has_more ? take_page() : Standing::known;
+      if (standing == Standing::other_history) throw HistoryDiscarded();
+      if (standing == Standing::gone) {
         return fail(kRefused,
                     fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
                                 now.span.pruned_to, model_ ? " and an empty database" : ""));
       }
-      if (!a_.follow && at_.slot >= end) break;
+      if (!a_.follow && at_.id.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
         return finish(
             {{"incomplete", "the output is incomplete: the local journal started over", "run the command again"}});
 
-      emit_heartbeat({now.span.last}, now.is_connected);
+      emit_heartbeat(ids_.end_of(now.span.last, now.last_mark), now.is_connected);
       if (!now.is_connected) expect_same_group();
       refresh_model();
       std::this_thread::sleep_for(kPause);
@@ -146,17 +180,15 @@ class ChangeReader {
   // Says how far the database has come, if there is one. Returns the exit code.
   int finish(std::vector<Gap> gaps) const {
     if (!model_) return printer_.finish({.gaps = std::move(gaps)});
-    return printer_.finish({.json = {{"slot", at_.slot}, {"events", events_}},
-                            .text = Lines("the database is at slot {}; events applied: {}", at_.slot, events_),
+    return printer_.finish({.json = {{"slot", at_.id.slot}, {"events", events_}},
+                            .text = Lines("the database is at slot {}; events applied: {}", at_.id.slot, events_),
                             .gaps = std::move(gaps)});
   }
 
   // Throws HistoryDiscarded if the learner has discarded the log from which this reader took events, because the group
-  // contradicts it. Call it after each read from the learner, before the data is used. For a database, a log that was
-  // discarded in an earlier run counts too: emptying a database gives it a new name, and so a new learner.
+  // contradicts it. Call it after each read from the learner, before the data is used.
   void expect_same_history() const {
-    const feed::EventIds now = learner_.progress().ids;
-    if (now != ids_ || (model_ && (now.discarded_to > 0 || model_->name() != model_name_))) throw HistoryDiscarded();
+    if (learner_.progress().ids != ids_) throw HistoryDiscarded();
   }
 
   static int fail(int code, const std::string& line) {
@@ -174,21 +206,21 @@ class ChangeReader {
   }
 
   // Waits until the learner has caught up with the members that answer. A run that ends also needs every slot up to the
-  // end that a quorum confirms. Returns false if it makes no progress for --timeout. With --follow and no --timeout, it
-  // waits for ever.
+  // end that a quorum confirms, and so does one that begins beyond the learner's last slot. Returns false if it makes
+  // no progress for --timeout. With --follow and no --timeout, it waits for ever.
   bool catch_up() {
     std::optional<feed::LogEnd> log_end;
-    if (needs_confirmed_end()) {
-      log_end.emplace(ClientOptions{.dir = cluster_.dir,
-                                    .client = learner_.own_name(),
-                                    .timeout = options_.timeout_or(30),
-                                    .cluster_id = cluster_.id()});
-    }
-
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0, fetched = 0;
     for (Clock::time_point moved = Clock::now(); !was_interrupted();) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
+      const bool is_ahead = a_.follow && now.has_caught_up && given_.slot > now.span.last;
+      if (!log_end && (needs_confirmed_end() || is_ahead)) {
+        log_end.emplace(ClientOptions{.dir = cluster_.dir,
+                                      .client = learner_.own_name(),
+                                      .timeout = options_.timeout_or(30),
+                                      .cluster_id = cluster_.id()});
+      }
       const std::optional<std::uint64_t> end = log_end ? log_end->poll() : 0;
       if (now.has_caught_up && end && now.span.last >= *end) return true;
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
@@ -196,12 +228,12 @@ class ChangeReader {
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
 
       // With --checkpoint, the first heartbeat line marks the end of the state's events, so none may come earlier.
-      if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
+      if (a_.follow && now.is_isolated && !a_.checkpoint) emit_given_position();
       if (now.is_isolated) expect_same_group();
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
       if (line) line->show(reached, "");
-      const feed::EventId before = at_;
-      if (copies_meanwhile(now)) take_page();  // copy_events() reports pruned events
+      const feed::Position before = at_;
+      if (copies_meanwhile(now)) take_page();  // if that fails, the position is judged afterwards
       if (at_ == before) std::this_thread::sleep_for(kPause);
       else moved = Clock::now();
     }
@@ -211,9 +243,9 @@ class ChangeReader {
   // While the learner fetches a long log, a database takes the slots that it has verified so far.
   bool copies_meanwhile(const feed::EmbeddedLearner::Progress& now) const {
     constexpr std::uint64_t kLeadSlots = 100;  // with fewer, the transactions would be small
-    const bool may_need_checkpoint = at_.slot == 0 && (a_.checkpoint || a_.rebuilds);
-    return model_ && !may_need_checkpoint && now.is_connected && now.group_slot > now.span.last &&
-           now.span.last > at_.slot + kLeadSlots && !now.span.has_lost(at_);
+    const bool is_position_safe = at_.id.slot == 0 ? !a_.checkpoint : at_.mark != feed::kNoMark;
+    return model_ && is_position_safe && now.is_connected && now.group_slot > now.span.last &&
+           now.span.last > at_.id.slot + kLeadSlots && !now.span.has_lost(at_.id);
   }
 
   void take_checkpoint() {
@@ -228,41 +260,41 @@ class ChangeReader {
         if (progress) progress->show(done);
       }
     };
-    take(lines, state->end.slot);
+    take(lines, {{state->end.slot}, state->mark});
     if (model_) return;
     printer_.print_encoded(feed::heartbeat_json(state->end, true),
                            [&] { return Lines("that was the state at slot {}", state->end.slot); });
     printer_.flush();
   }
 
-  // Copies the next events from the journal. Returns false if the journal has pruned them.
-  bool take_page() {
+  // Copies the next events from the journal. Returns the standing of the position before.
+  Standing take_page() {
     std::optional<feed::Journal::Page> page;
     try {
       page = journal_.read(at_, model_ ? kTransactionBytes : kPageBytes, true);
     } catch (const feed::DatabaseError& error) {
       if (!a_.follow || !error.is_transient) throw;
       std::this_thread::sleep_for(10 * kPause);  // the disk may be full; on copy-on-write, even reading needs space
-      return true;
+      return Standing::known;
     }
     expect_same_history();
     if (!page) throw UserError("the local journal has lost events; run the command again");
-    if (page->is_gone) return false;
+    if (page->standing != Standing::known) return page->standing;
 
     const auto lines = [&](const auto& visit) {
       for (const feed::Journal::Line& line : page->lines) visit(line.json);
     };
-    take(lines, page->end.slot);
-    return true;
+    take(lines, page->end);
+    return Standing::known;
   }
 
-  void take(const feed::Events& lines, std::uint64_t end) {
+  void take(const feed::Events& lines, const feed::Position& end) {
     if (model_) {
       events_ += model_->advance(lines, end);
-      at_ = {model_->position()};
+      at_ = model_->position();
       return;
     }
-    at_ = {end};
+    at_ = end;
     lines([&](std::string_view line) { printer_.print_encoded(line, [&] { return event_text(line); }); });
     printer_.flush();
   }
@@ -279,19 +311,21 @@ class ChangeReader {
   void refresh_model() {
     if (!model_ || Clock::now() < next_refresh_) return;
     model_->refresh();
-    at_ = {model_->position()};
+    at_ = model_->position();
     next_refresh_ = Clock::now() + feed::kHeartbeatInterval;
   }
 
   // A heartbeat tells a script that the feed is alive. People need none, so its text is empty.
-  void emit_heartbeat(feed::EventId end, bool is_connected) {
+  void emit_heartbeat(feed::EventId end, bool is_connected, bool is_within_slot = false) {
     if (model_ || Clock::now() < next_heartbeat_) return;
     next_heartbeat_ = Clock::now() + feed::kHeartbeatInterval;
-    const bool is_within_slot = end.index != feed::EventId::kEnd;
-    const std::string json =
-        feed::heartbeat_json(is_within_slot ? end : ids_.end_of(end.slot), is_connected, is_within_slot);
-    printer_.print_encoded(json, [] { return Lines(); });
+    printer_.print_encoded(feed::heartbeat_json(end, is_connected, is_within_slot), [] { return Lines(); });
     printer_.flush();
+  }
+
+  void emit_given_position() {
+    const bool is_within_slot = at_.id.index != feed::EventId::kEnd;
+    emit_heartbeat(is_within_slot ? given_ : ids_.end_of(at_.id.slot, at_.mark), false, is_within_slot);
   }
 
   const GlobalOptions& options_;
@@ -299,12 +333,13 @@ class ChangeReader {
   const ChangesArguments& a_;
   const ClusterDir cluster_;
   FileStamp checked_file_;
-  feed::EventId at_;  // the last event that was copied
+  feed::EventId given_;         // by --after, or by the database at the start
+  feed::Position at_;           // the last event that was copied
+  bool is_rebuilding_ = false;  // it has emptied the database, and refills it from a snapshot if old events are gone
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_, next_refresh_;
   std::optional<feed::ReadModel> model_;
   feed::EmbeddedLearner learner_;
-  const std::string model_name_ = model_ ? model_->name() : "";
   feed::EventIds ids_ = learner_.progress().ids;
   feed::Journal journal_{learner_.journal_file()};
 };
@@ -332,11 +367,11 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
 
   command.needs(kRunningGroup).runs([&options, a] {
     const auto position = feed::EventId::parse(a->after);
-    if (!position) throw user_error("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after);
+    if (!position) throw user_error("--after {}: give a slot such as 12, or the id of an event", a->after);
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
 
     const auto read = [&] {
-      for (;; a->rebuilds = true) {
+      for (;;) {
         ChangeReader reader(options, open_cluster(options.cluster()), *a, *position);
         try {
           if (const std::optional<int> code = reader.run()) return *code;

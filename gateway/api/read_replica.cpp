@@ -15,12 +15,15 @@ bool ReadReplica::has(std::uint64_t slot) const {
   return progress_.span.last >= slot && (progress_.has_caught_up || (progress_.is_stalled && progress_.span.last > 0));
 }
 
-bool ReadReplica::can_read() const { return has(0) && learner_->booking_state().slot() >= progress_.span.last; }
+bool ReadReplica::can_read() const {
+  return has(0) && learner_->booking_state().slot() >= progress_.span.last &&
+         learner_->progress().fault != feed::EmbeddedLearner::Fault::no_storage;
+}
 
 // If too many requests wait, fails the one for the highest slot, so that far future slots cannot crowd out the others.
-void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
+void ReadReplica::await(std::uint64_t slot, std::chrono::milliseconds timeout, std::function<void(bool)> then) {
   if (has(slot)) return then(true);
-  waiters_.emplace(slot, Waiter{Clock::now() + timeout_, std::move(then)});
+  waiters_.emplace(slot, Waiter{Clock::now() + std::min(timeout, timeout_), std::move(then)});
   if (waiters_.size() > kMaxWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
 }
 

@@ -26,7 +26,8 @@ class ReadReplica {
   // Whether a read that demands no particular slot would be answered now.
   bool can_read() const;
   // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
-  void await(std::uint64_t slot, std::function<void(bool)> then);
+  void await(std::uint64_t slot, std::function<void(bool)> then) { await(slot, timeout_, std::move(then)); }
+  void await(std::uint64_t slot, std::chrono::milliseconds timeout, std::function<void(bool)> then);
   // Fails the waiting requests whose time is up. Call it several times a second.
   void tick();
 

@@ -53,13 +53,14 @@ class Database {
   // True once the database's file was deleted or replaced. Nobody would see what this connection writes.
   virtual bool is_gone() { return false; }
 
- protected:
-  static const char* c_string_of(const Value& value) { return value ? value->c_str() : nullptr; }
   bool has_rows(const std::string& sql, const std::vector<Value>& parameters) {
     bool has_any = false;
     run(sql, parameters, [&](std::span<const std::string_view>) { return has_any = true; });
     return has_any;
   }
+
+ protected:
+  static const char* c_string_of(const Value& value) { return value ? value->c_str() : nullptr; }
 };
 
 // Creates an empty, private database, unless the file exists. SQLite gives its -wal and -shm files the same mode.

@@ -41,7 +41,7 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
 }  // namespace
 
 // The learner's thread. It runs a Node, records the events of each executed slot, and publishes the result. After
-// start(), other threads call only journal_file(), own_name() and the destructor.
+// start(), other threads use only journal_file(), own_name(), `is_damage_reported` and the destructor.
 class EmbeddedLearner::Worker final : public ReplicaObserver {
  public:
   Worker(ClusterDir cluster, const Options& options, PublishedState& published)
@@ -67,6 +67,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   std::filesystem::path journal_file() const { return files_.journal_file(); }
   const std::string& own_name() const { return client_name_; }
 
+  std::atomic<bool> is_damage_reported = false;
+
  private:
   using Clock = std::chrono::steady_clock;
 
@@ -86,7 +88,9 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         const auto* const own = dynamic_cast<const UserError*>(&failure);
         const bool was_reading_files = fault_on_error_ == Fault::cluster_file || fault_on_error_ == Fault::no_key;
         if (was_reading_files && own != nullptr && own->is_transient) fault_ = Fault::no_network;
+        if (fault_ == Fault::no_storage && own != nullptr && !own->is_transient) files_.note_journal_suspect();
         clear_state();  // the bookings may hold half of a slot
+        is_damage_reported = false;
         for (int i = 0; i < 10 && !is_stopping_; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(100));
       }
     }
@@ -111,6 +115,9 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     if (!recovered) give_up(recovered.error());
     Reconfigurator& reconfigurator = **recovered;
     replica_ = reconfigurator.replica();  // LearnerFiles has left no losses
+    events_.on_recovered(files_.journal(), replica_->executed().value, [&](std::uint64_t slot) {
+      return slot == 0 ? Digest{} : replica_->history_digest(SequenceNumber(slot)).batch;
+    });
     show_slot(replica_->executed());
 
     // Connect to the members.
@@ -146,6 +153,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     const StoreIdentity identity = store_identity(cluster_.config, kSelf);
     if (!files_.reopen(identity)) {
       events_ = {};
+      ++resets_;
       clear_state();  // tell readers before the journal is emptied
       published_.set_names({});
       files_.reset(identity);
@@ -161,12 +169,10 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
   // --- the replica calls these
 
-  void on_replay(const Committed& slot, const Answers&) override {
-    events_.end_slot(slot.sequence.value, files_.ids());
-  }
+  void on_replay(const Committed& slot, const Answers&) override { end_slot(slot); }
 
   void on_execute(const Committed& slot, const Answers& answers) override {
-    events_.end_slot(slot.sequence.value, files_.ids());
+    end_slot(slot);
     show_slot(slot.sequence);
     for (const Application::Answer& a : answers) {
       if (on_execute_ && a.verdict == SessionVerdict::fresh)
@@ -180,8 +186,12 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   }
 
   void on_install(SequenceNumber slot) override {
-    show_slot(slot);
     events_.skip_to(files_.journal(), slot.value);
+    show_slot(slot);
+  }
+
+  void end_slot(const Committed& slot) {
+    events_.end_slot(slot.sequence.value, HistoryDigest::of_batch(slot).batch, files_.ids());
   }
 
   // --- after each round of the Node
@@ -189,6 +199,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   // Returns whether the Node should go on.
   bool after_round(Reconfigurator& reconfigurator) {
     const Clock::time_point now = Clock::now();
+    if (is_damage_reported)
+      throw UserError(journal_file().string() + " cannot be read; if it is damaged, it is rebuilt");
     if (now >= next_file_check_) {
       next_file_check_ = now + kRetryInterval / 4;
       if (files_.journal().is_gone())
@@ -213,7 +225,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
   void write_journal() {
     const std::uint64_t retention = cluster_.config.protocol.archive_retention;
-    if (!events_.write(files_.journal(), replica_->executed().value, retention, published_.names())) return;
+    if (events_.contradicts(files_.journal())) discard_history();
+    if (!events_.write(files_.journal(), retention, published_.names())) return;
     sync_.on_advance(Clock::now());
     if (fault_ != Fault::diverged) fault_ = Fault::none;
   }
@@ -293,12 +306,15 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   }
 
   // An idle group makes no slots. But only a slot ends a hold whose time is up, and only a slot can show whether a copy
-  // that is ahead of the group has the same history. So the learner sends a command that changes nothing.
+  // that is ahead of the group has the same history, or give a mark to one that has taken a checkpoint. So the
+  // learner sends a command that changes nothing.
   void ask_for_slot_if_needed(Clock::time_point now) {
     const std::optional<AgreedTime> expiry = bookings().next_expiry();
     const bool ends_hold = keeps_running_ && sync_.status().has_caught_up && sync_.status().is_connected && expiry &&
                            *expiry <= std::max(kSystemClocks.wall_time(), readings_.time.agreed);
-    if (!ends_hold && now - sync_.ahead_since() <= kRetryInterval) return;
+    const bool lacks_mark = keeps_running_ && sync_.status().has_caught_up && sync_.status().hears_quorum &&
+                            events_.written_mark() == kNoMark && events_.span().pruned_to > files_.ids().first_slot;
+    if (!ends_hold && !lacks_mark && now - sync_.ahead_since() <= kRetryInterval) return;
 
     next_try_ = now + kRetryInterval;
     if (!client_) open_client();
@@ -320,7 +336,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
       for (const auto& [id, client] : clients) names[id] = client.name;
       published_.set_names(std::move(names));
     }
-    bookings().commit_slot(slot.value);
+    bookings().commit_slot(slot.value, events_.executed_mark());
     if (slot.value > 0) files_.note_slot_stored();
   }
 
@@ -329,11 +345,18 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     bookings().clear();
     sync_.reset();
     publish();
-    bookings().commit_slot(0);
+    bookings().commit_slot(0, kNoMark);
   }
 
   void publish() {
-    const Progress progress{sync_.status(), readings_, fault_, files_.ids(), events_.span(), events_.last_event_slot()};
+    const Progress progress{sync_.status(),
+                            readings_,
+                            fault_,
+                            files_.ids(),
+                            events_.span(),
+                            events_.written_mark(),
+                            events_.last_event_slot(),
+                            resets_};
     if (published_.set_progress(progress, sync_.current_at()) && on_progress_) on_progress_();
   }
 
@@ -354,7 +377,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   ReplicaReadings readings_;
   Fault fault_ = Fault::none;
   Fault fault_on_error_ = Fault::none;  // what an exception would mean at this step
-  SequenceNumber compared_end_;         // the slot of the last reconfiguration that was compared
+  std::uint64_t resets_ = 0;
+  SequenceNumber compared_end_;  // the slot of the last reconfiguration that was compared
   Clock::time_point reported_at_, next_try_, next_file_check_;
 
   std::atomic<bool> is_stopping_ = false;
@@ -370,6 +394,15 @@ EmbeddedLearner::~EmbeddedLearner() = default;
 void EmbeddedLearner::start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute) {
   worker_->start(std::move(on_progress), std::move(on_execute));
 }
+
+EmbeddedLearner::Progress EmbeddedLearner::progress() const {
+  const bool is_damaged = worker_->is_damage_reported;  // the learner publishes its own fault before it clears this
+  Progress progress = published_.progress();
+  if (is_damaged) progress.fault = Fault::no_storage;
+  return progress;
+}
+
+void EmbeddedLearner::report_damage() const { worker_->is_damage_reported = true; }
 
 std::filesystem::path EmbeddedLearner::journal_file() const { return worker_->journal_file(); }
 

@@ -30,7 +30,10 @@ class EmbeddedLearner {
   // request, once booking_state() shows the request's slot.
   void start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute = {});
 
-  Progress progress() const { return published_.progress(); }
+  Progress progress() const;
+  // Call it if the journal cannot be read. The learner then checks that file, and makes it anew if it is damaged. Until
+  // then, progress() has a fault.
+  void report_damage() const;
   // The time since the state last had every slot that a quorum reported. If it never had, the age of its last slot.
   std::chrono::steady_clock::duration state_age() const { return published_.age(); }
   const LockedMachine& booking_state() const { return published_.bookings(); }

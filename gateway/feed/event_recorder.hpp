@@ -7,7 +7,7 @@
 
 namespace breakwater::feed {
 
-// For the learner's thread. The functions that take the journal throw UserError.
+// For the learner's thread. The functions that take the journal throw UserError. A batch is given as for mark_of().
 class EventRecorder {
  public:
   EventRecorder() = default;
@@ -15,35 +15,21 @@ class EventRecorder {
 
   const Journal::Span& span() const { return span_; }
   std::uint64_t last_event_slot() const { return last_event_slot_; }
+  Mark written_mark() const { return written_mark_; }    // of the journal's last slot
+  Mark executed_mark() const { return executed_mark_; }  // of the learner's last slot
 
   void add(AgreedTime time, booking::Event event) { pending_.push_back({{}, time, std::move(event)}); }
   // Gives ids in this slot to the events that were added since the last call.
-  void end_slot(std::uint64_t slot, const EventIds& ids) {
-    for (std::uint64_t index = ids.first_index_of(slot); ended_ < pending_.size(); ++index)
-      pending_[ended_++].id = {slot, index};
-  }
+  void end_slot(std::uint64_t slot, const Digest& batch, const EventIds& ids);
+  // Call it once the learner has replayed its store up to `executed`. `batch_of` reads that store's archive.
+  void on_recovered(Journal& journal, std::uint64_t executed, const std::function<Digest(std::uint64_t)>& batch_of);
 
-  // Extends the journal to slot `last`, and keeps `retention` slots. Returns whether the journal has advanced.
-  bool write(Journal& journal, std::uint64_t last, std::uint64_t retention, const ClientNames& names) {
-    // After a restart, the learner executes some slots again. The journal has their events already.
-    std::vector<Journal::Line> lines;
-    for (const auto& [id, time, event] : take_pending()) {
-      if (id.slot > span_.last) lines.push_back({id, event_json(event, id, time, names)});
-    }
-    if (last <= span_.last) return false;
-
-    const Journal::Span next{std::max(span_.pruned_to, last - std::min(last, retention)), last};
-    journal.append(lines, span_, next);
-    span_ = next;
-    if (!lines.empty()) last_event_slot_ = lines.back().id.slot;
-    return true;
-  }
-
+  // Whether the learner has executed a slot again that the journal has with another batch.
+  bool contradicts(Journal& journal) const;
+  // Writes the slots that have ended, and keeps `retention` slots. Returns whether the journal has advanced.
+  bool write(Journal& journal, std::uint64_t retention, const ClientNames& names);
   // State transfer has skipped the slots up to this one. The journal may have no gap, so it begins again there.
-  void skip_to(Journal& journal, std::uint64_t slot) {
-    take_pending();
-    if (slot > span_.last) journal.clear(span_ = {slot, slot});
-  }
+  void skip_to(Journal& journal, std::uint64_t slot);
 
  private:
   struct Pending {
@@ -55,11 +41,14 @@ class EventRecorder {
     ended_ = 0;
     return std::exchange(pending_, {});
   }
+  Mark written_mark_of(Journal& journal, std::uint64_t slot) const;
 
   Journal::Span span_;                 // of the journal
   std::uint64_t last_event_slot_ = 0;  // no later slot of the journal has an event
-  std::vector<Pending> pending_;       // not written yet
-  std::size_t ended_ = 0;              // how many of `pending_` have their id
+  Mark written_mark_ = kNoMark, executed_mark_ = kNoMark;
+  std::vector<Pending> pending_;                                 // not written yet
+  std::vector<std::pair<std::uint64_t, Digest>> pending_slots_;  // the same, with their batches
+  std::size_t ended_ = 0;                                        // how many of `pending_` have their id
 };
 
 }  // namespace breakwater::feed

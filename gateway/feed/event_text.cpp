@@ -1,5 +1,4 @@
 #include "gateway/feed/event_text.hpp"
-#include "core/text/whole_number.hpp"
 
 #include <fmt/chrono.h>
 
@@ -69,16 +68,6 @@ std::string iso_time(std::uint64_t us) {
   return last.second = fmt::format("{:%FT%T}.{:06}Z", fmt::gmtime(seconds), us % 1'000'000);
 }
 
-std::string EventId::text() const { return std::to_string(slot) + '/' + std::to_string(index); }
-
-std::optional<EventId> EventId::parse(std::string_view text) {
-  const std::size_t slash = text.find('/');
-  const auto slot = whole_number(text.substr(0, slash));
-  const auto index = slash == std::string_view::npos ? kEnd : whole_number(text.substr(slash + 1));
-  if (!slot || !index || *slot > kEnd || *index > kEnd) return std::nullopt;
-  return EventId{*slot, *index};
-}
-
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, const ClientNames& names) {
   const auto owner = event.owner ? names.find(*event.owner) : names.end();
   const std::string_view client = owner == names.end() ? std::string_view() : owner->second;
@@ -95,6 +84,11 @@ std::string event_json(const booking::Event& event, EventId id, AgreedTime time,
   }
   if (!event.suites.empty()) json.texts("suites", event.suites);
   return json.close();
+}
+
+std::string with_id(std::string_view json, EventId id) {
+  constexpr std::string_view kStart = R"({"id":")";
+  return fmt::format("{}{}/{}{}", kStart, id.slot, id.index, json.substr(json.find('"', kStart.size())));
 }
 
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot) {

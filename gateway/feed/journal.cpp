@@ -11,9 +11,10 @@ namespace breakwater::feed {
 
 namespace {
 
-constexpr const char* kDamaged = "a follower's journal is damaged; start this program again to rebuild it";
+constexpr const char* kDamaged =
+    "a follower's journal is damaged; a gateway rebuilds it now, and `changes` at its next start";
 
-// A row of the table `events` or `span`. `a` and `b` are an event's slot and index, or the two ends of the span. Each
+// A row of any table. `a` and `b` are an event's slot and index, the two ends of the span, or a slot and its mark. Each
 // event holds the id of the one before it, and the span holds that of the newest, so a missing row is detected.
 struct Row {
   std::uint64_t a, b;
@@ -47,6 +48,7 @@ Journal::Journal(const std::filesystem::path& file) : file_(file), database_(ope
   database_->run(
       "CREATE TABLE IF NOT EXISTS span (one INTEGER PRIMARY KEY, gone_to INTEGER, last INTEGER, "
       "newest TEXT, sum TEXT)");
+  database_->run("CREATE TABLE IF NOT EXISTS marks (slot INTEGER PRIMARY KEY, mark INTEGER, sum TEXT)");
 }
 
 void Journal::copy_to(const std::filesystem::path& file) {
@@ -114,6 +116,39 @@ void Journal::check() {
     if (id > kept.newest) throw UserError(kDamaged);  // the span's row is missing or old
     return true;
   });
+
+  std::uint64_t next = kept.span.pruned_to;
+  database_->run("SELECT slot, mark, '', '', sum FROM marks ORDER BY slot", {},
+                 [&](std::span<const std::string_view> row) {
+                   if (checked(row).a != next || next++ > kept.span.last) throw UserError(kDamaged);
+                   return true;
+                 });
+}
+
+void Journal::add_mark(std::uint64_t slot, Mark mark) {
+  const std::string a = std::to_string(slot), b = std::to_string(mark);
+  database_->run("INSERT INTO marks VALUES ($1, $2, $3)", {a, b, sum_of(a, b, "", "")});
+}
+
+Mark Journal::mark_at(std::uint64_t slot) {
+  std::optional<Mark> mark;
+  database_->run("SELECT slot, mark, '', '', sum FROM marks WHERE slot = $1", {std::to_string(slot)},
+                 [&](std::span<const std::string_view> row) { return (mark = checked(row).b).has_value(); });
+  if (!mark) throw UserError(kDamaged);
+  return *mark;
+}
+
+void Journal::add_missing_marks(const std::function<Mark(std::uint64_t, Mark)>& mark_of_slot) {
+  const Span kept = span();
+  std::optional<std::uint64_t> marked_to;
+  database_->run("SELECT max(slot) FROM marks", {},
+                 [&](std::span<const std::string_view> row) { return (marked_to = whole_number(row[0])).has_value(); });
+  if (marked_to == kept.last) return;
+  in_transaction([&] {
+    Mark mark = marked_to ? mark_at(*marked_to) : kNoMark;
+    for (std::uint64_t slot = marked_to ? *marked_to + 1 : kept.pruned_to; slot <= kept.last; ++slot)
+      add_mark(slot, mark = mark_of_slot(slot, mark));
+  });
 }
 
 void Journal::save(const Span& now, EventId newest) {
@@ -122,7 +157,8 @@ void Journal::save(const Span& now, EventId newest) {
   database_->run("REPLACE INTO span VALUES (1, $1, $2, $3, $4)", values);
 }
 
-void Journal::append(const std::vector<Line>& lines, const Span& before, const Span& now) {
+void Journal::append(const std::vector<Line>& lines, const std::vector<Mark>& marks, const Span& before,
+                     const Span& now) {
   in_transaction([&] {
     const Head kept = head();
     if (kept.span != before) throw UserError("a follower's journal was replaced by another copy; it is filled again");
@@ -130,7 +166,11 @@ void Journal::append(const std::vector<Line>& lines, const Span& before, const S
     const std::string insert = "INSERT INTO events VALUES ($1, $2, $3, $4, $5)";
     for (const auto& [id, json] : lines)
       database_->run(insert, values_of({id.slot, id.index, json, std::exchange(newest, id)}));
-    if (now.pruned_to > 0) database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.pruned_to)});
+    for (std::uint64_t slot = before.last; const Mark mark : marks) add_mark(++slot, mark);
+    if (now.pruned_to > 0) {
+      database_->run("DELETE FROM events WHERE slot <= $1", {std::to_string(now.pruned_to)});
+      database_->run("DELETE FROM marks WHERE slot < $1", {std::to_string(now.pruned_to)});
+    }
     save(now, newest);
   });
 }
@@ -138,33 +178,66 @@ void Journal::append(const std::vector<Line>& lines, const Span& before, const S
 void Journal::clear(const Span& now) {
   in_transaction([&] {
     database_->run("DELETE FROM events");
+    database_->run("DELETE FROM marks");
+    add_mark(now.last, kNoMark);
     save(now, kNoEvent);
   });
 }
 
-std::optional<Journal::Page> Journal::read(EventId after, std::size_t bytes, bool whole_slots) {
+Journal::Standing Journal::standing_in(const Span& span, const Position& position) {
+  const std::uint64_t slot = position.id.slot;
+  const bool can_compare = position.mark != kNoMark && slot >= span.pruned_to && slot <= span.last;
+  const Mark own = can_compare ? mark_at(slot) : position.mark;
+  if (own != position.mark) return own == kNoMark ? Standing::gone : Standing::other_history;
+  return span.has_lost(position.id) ? Standing::gone : Standing::known;
+}
+
+Journal::Standing Journal::standing_of(const Position& position) {
+  if (is_gone()) *this = Journal(file_);
+  Standing standing{};
+  in_transaction([&] { standing = standing_in(span(), position); });
+  return standing;
+}
+
+std::optional<std::string> Journal::json_at(EventId id) {
+  std::optional<std::string> found;
+  walk(id.index > 0 ? EventId{id.slot, id.index - 1} : EventId{id.slot - 1}, kNoEvent,
+       [&](EventId, std::string_view json) { return !(found = json).has_value(); });
+  return found;
+}
+
+// An event's line has the time of its slot, so it too tells histories apart.
+bool Journal::supersedes(Journal& other, std::uint64_t first_slot) {
+  const EventId newest = other.head().newest;
+  if (newest == kNoEvent) return true;
+  if (newest.slot <= span().pruned_to) return newest.slot > first_slot;
+  return json_at(newest) == other.json_at(newest);
+}
+
+std::optional<Journal::Page> Journal::read(const Position& after, std::size_t bytes, bool whole_slots) {
   if (is_gone()) *this = Journal(file_);
   Page page{.lines = {}, .end = after};
   in_transaction([&] {
     const Head kept = head();
-    page.is_gone = kept.span.has_lost(after);
-    if (page.is_gone) return;
-    page.end = std::max(after, EventId{kept.span.last});
+    page.standing = standing_in(kept.span, after);
+    if (page.standing != Standing::known || after.id >= EventId{kept.span.last}) return;
+
     std::size_t taken = 0;
-    walk(after, kept.newest, [&](EventId id, std::string_view json) {
-      if (taken >= bytes) {
-        const EventId last = page.lines.back().id;
-        if (id.slot != last.slot || !whole_slots) {
-          page.end = id.slot == last.slot ? last : EventId{last.slot};
-          return false;
-        }
+    Position last;
+    page.end = {{kept.span.last}, mark_at(kept.span.last)};
+    walk(after.id, kept.newest, [&](EventId id, std::string_view json) {
+      const bool is_same_slot = id.slot == last.id.slot;
+      if (taken >= bytes && (!is_same_slot || !whole_slots)) {
+        page.end = is_same_slot ? last : Position{{last.id.slot}, last.mark};
+        return false;
       }
       taken += json.size();
-      page.lines.push_back({id, std::string(json)});
+      last = {id, is_same_slot ? last.mark : mark_at(id.slot)};
+      page.lines.push_back({with_mark(id, last.mark), with_id(json, with_mark(id, last.mark))});
       return true;
     });
   });
-  if (!page.is_gone && page.end <= after) return std::nullopt;
+  if (page.standing == Standing::known && page.end.id <= after.id) return std::nullopt;
   return page;
 }
 

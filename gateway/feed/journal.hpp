@@ -28,20 +28,35 @@ class Journal {
   void check();
 
   // Appends in one transaction, and drops the events up to `now.pruned_to`. Throws unless the file's span is `before`.
-  void append(const std::vector<Line>& lines, const Span& before, const Span& now);
+  // `marks` has the mark of each new slot.
+  void append(const std::vector<Line>& lines, const std::vector<Mark>& marks, const Span& before, const Span& now);
+  // A journal of release 4.0.0 has no marks. Call this before the first append, and before any reader comes.
+  void add_missing_marks(const std::function<Mark(std::uint64_t slot, Mark previous)>& mark_of_slot);
   void clear(const Span& now);
   void copy_to(const std::filesystem::path& file);
   // Syncs the file. Until then, a loss of power may undo the last transactions. It waits for no reader.
   void sync();
 
+  // The caller guarantees that the slot is `pruned_to`, or within the span.
+  Mark mark_at(std::uint64_t slot);
+  // Whether a reader can go on from a position. One beyond the span counts as `known`, because it is too early to tell.
+  enum class Standing : std::uint8_t {
+    known,
+    gone,           // some later events are no longer kept, or the mark cannot be compared
+    other_history,  // its slot has another mark here
+  };
+  Standing standing_of(const Position& position);
+  // Whether `other` has nothing that this journal lacks, apart from events that this one has pruned by their age.
+  bool supersedes(Journal& other, std::uint64_t first_slot);
+
   struct Page {
-    bool is_gone = false;  // some events after that position are no longer kept
-    std::vector<Line> lines;
-    EventId end;  // the position to continue from; the end of a slot, unless the page ends within one
+    Standing standing = Standing::known;  // of the position; the other members count only if it is `known`
+    std::vector<Line> lines;              // their ids have marks
+    Position end;                         // from where to continue; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
   // The caller guarantees that the learner has reported later slots. Returns nothing if the file lacks them.
-  std::optional<Page> read(EventId after, std::size_t bytes, bool whole_slots = false);
+  std::optional<Page> read(const Position& after, std::size_t bytes, bool whole_slots = false);
 
  private:
   struct Head {
@@ -50,6 +65,9 @@ class Journal {
   };
   void in_transaction(const std::function<void()>& work);
   Head head();
+  Standing standing_in(const Span& span, const Position& position);
+  void add_mark(std::uint64_t slot, Mark mark);
+  std::optional<std::string> json_at(EventId id);
   void save(const Span& now, EventId newest);
   // Passes the events after that position to `take`, until it returns false. Throws if one is changed or missing.
   void walk(EventId after, EventId newest, const std::function<bool(EventId, std::string_view)>& take);

@@ -22,7 +22,7 @@ namespace breakwater::feed {
 
 namespace {
 // Makes an EventIds::first_index from the first four bytes of `seed`.
-std::uint64_t first_index_from(ByteView seed) { return (std::uint64_t{Reader(seed).u32()} + 1) * EventIds::kIndexes; }
+std::uint64_t first_index_from(ByteView seed) { return (std::uint64_t{Reader(seed).u32()} + 1) * EventId::kIndexes; }
 
 // Releases before 4.0 left their copies to the umask. A copy that no process uses any more holds bookings too, so this
 // takes the directories of all learners.
@@ -55,18 +55,25 @@ LearnerFiles::LearnerFiles(const ClusterDir& cluster, const std::string& purpose
   make_copies_private(dir_.parent_path());
 
   const ByteView group = cluster.config.cluster.view();
-  const bool is_restored = cluster.config.first_state.slot.value > 0;
-  if (is_restored) ids_.first_index = first_index_from(group);
+  ids_.first_slot = cluster.config.first_state.slot.value;
+  if (ids_.first_slot > 0) ids_.first_index = first_index_from(group);
   ids_file_ = dir_ / fmt::format("discarded-{}", to_hex(group.first(8)));
   std::ifstream(ids_file_) >> ids_.discarded_to >> ids_.first_rebuilt_index;
 
+  check_journal();
+  open_store(identity);
+}
+
+// It takes a new connection, because the cache of an old one may hide the damage.
+void LearnerFiles::check_journal() {
   try {
-    journal_.emplace(journal_file()).check();
+    journal_ = Journal(journal_file());
+    journal_->check();
   } catch (const UserError& error) {  // the file is damaged; if the disk is at fault, the second attempt throws
     if (error.is_transient) throw;
     renew_journal();
   }
-  open_store(identity);
+  must_check_journal_ = false;
 }
 
 void LearnerFiles::lock_dir(const std::filesystem::path& followers, const std::string& purpose) {
@@ -122,6 +129,7 @@ bool LearnerFiles::reopen(const StoreIdentity& identity) {
     make_tree_private(dir_);
     if (journal_->is_gone()) renew_journal();
   }
+  if (must_check_journal_) check_journal();
   if (!store_ || must_discard_) return false;
 
   // The store cannot produce the events before its checkpoint again, so the journal must have them.

@@ -31,6 +31,7 @@ class LearnerFiles {
 
   void note_slot_stored() { is_store_unused_ = false; }
   void note_store_damaged() { store_.reset(); }
+  void note_journal_suspect() { must_check_journal_ = true; }
   void note_write_failed() { must_reopen_ = true; }
   // Changes ids() for the slots up to `last`, and makes reopen() return false. It writes nothing, so it cannot fail.
   void discard_history(std::uint64_t last);
@@ -42,6 +43,7 @@ class LearnerFiles {
   void lock_dir(const std::filesystem::path& followers, const std::string& purpose);
   void open_store(const StoreIdentity& identity);
   void reopen_failed_store(const StoreIdentity& identity);
+  void check_journal();
   void renew_journal();
   void save_ids() const;
   void move_copy_aside();
@@ -51,8 +53,9 @@ class LearnerFiles {
   EventIds ids_;
   std::optional<Journal> journal_;
   std::unique_ptr<WalDisk> disk_;
-  std::optional<Store> store_;      // nothing if it cannot be trusted
-  bool must_discard_ = false;       // the files still hold slots that discard_history() gave up
+  std::optional<Store> store_;  // nothing if it cannot be trusted
+  bool must_discard_ = false;   // the files still hold slots that discard_history() gave up
+  bool must_check_journal_ = false;
   bool must_reopen_ = false;        // a write to the store has failed
   bool is_store_unused_ = false;    // the store is known to hold no slot
   bool is_of_other_group_ = false;  // the store that was found at the start belongs to another group

@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "booking/booking_machine.hpp"
+#include "gateway/feed/position.hpp"
 
 namespace breakwater::feed {
 
@@ -17,13 +18,15 @@ class LockedMachine final : public StateMachine {
     return visit(machine_, slot_.load());
   }
   std::uint64_t slot() const { return slot_; }
+  Mark mark() const { return mark_; }  // of slot(); call it within inspect()
 
   // The rest is for the thread that executes.
   void listen(std::function<void(booking::Event)> on_event) { machine_.on_event = std::move(on_event); }
   // Marks the state as the one after `slot`, and lets readers in.
-  void commit_slot(std::uint64_t slot) {
+  void commit_slot(std::uint64_t slot, Mark mark) {
     lock_for_write();
     slot_ = slot;
+    mark_ = mark;
     writing_.unlock();
   }
   AgreedTime now() const { return now_; }
@@ -74,6 +77,7 @@ class LockedMachine final : public StateMachine {
   mutable std::mutex mutex_;
   std::unique_lock<std::mutex> writing_{mutex_, std::defer_lock};
   std::atomic<std::uint64_t> slot_ = 0;
+  Mark mark_ = kNoMark;
   AgreedTime now_;  // of the last command
 };
 

@@ -43,7 +43,9 @@ struct LearnerProgress : SyncStatus, ReplicaReadings {
   LearnerFault fault = LearnerFault::none;
   EventIds ids;  // they change before the learner discards its log; what was read under the old ids is then invalid
   Journal::Span span;
+  Mark last_mark = kNoMark;           // of the span's last slot
   std::uint64_t last_event_slot = 0;  // no later slot has an event
+  std::uint64_t resets = 0;           // how often it has begun with an empty journal, perhaps of another history
   bool operator==(const LearnerProgress&) const = default;
 };
 
@@ -68,7 +70,9 @@ class PublishedState {
   std::shared_ptr<const StateSnapshot> snapshot(AgreedTime now) const {
     return bookings_.inspect([&](const booking::BookingMachine& machine, std::uint64_t slot) {
       const std::lock_guard lock(mutex_);
-      return std::make_shared<const StateSnapshot>(StateSnapshot{machine, names_, progress_.ids.end_of(slot), now});
+      const Mark mark = bookings_.mark();
+      return std::make_shared<const StateSnapshot>(
+          StateSnapshot{machine, names_, progress_.ids.end_of(slot, mark), mark, now});
     });
   }
 

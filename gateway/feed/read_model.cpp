@@ -10,6 +10,7 @@
 #include "core/text/printable.hpp"
 #include "core/text/whole_number.hpp"
 #include "crypto/transport_key.hpp"
+#include "gateway/feed/table_event.hpp"
 
 namespace breakwater::feed {
 
@@ -31,7 +32,19 @@ std::unique_ptr<Database> open_target(const std::string& target) {
   throw UserError("--to: give sqlite:FILE, or postgresql://USER@HOST/DATABASE");
 }
 
-std::string name_in(std::string_view column) { return to_hex(as_bytes(column.substr(0, 8))); }
+// The mark shares a column, because a role that may only change rows cannot add one. The slot stands beside it, so that
+// a mark counts for nothing once an older release has moved the position.
+constexpr std::size_t kNameBytes = 8;
+
+std::string suffix_of(const Position& position) {
+  return position.mark == kNoMark ? "" : fmt::format(" {} {}", position.id.slot, position.mark);
+}
+
+Position position_in(std::string_view slot, std::string_view name) {
+  const Position marked{{whole_number(slot).value_or(0)},
+                        whole_number(name.substr(name.rfind(' ') + 1)).value_or(kNoMark)};
+  return name.ends_with(suffix_of(marked)) ? marked : Position{marked.id};
+}
 
 }  // namespace
 
@@ -44,39 +57,63 @@ void ReadModel::refresh() {
   with_retries([&] { read_position(); });
 }
 
-void ReadModel::reset(const std::string& name) {
+// The newest row of `bookings` has the slot and the agreed time of its event, and no other history has both. The later
+// events can only be about voyages, of which the tables keep no time.
+bool ReadModel::agrees_with(Journal& journal) {
+  bool agrees = false;
   with_retries([&] {
-    database_->begin_write();
-    database_->run("UPDATE progress SET one = 1");  // locks the row, so other writers wait
-    read_position();
-    if (name_ == name) {
-      database_->run("UPDATE progress SET slot = 0, name = $1", {to_hex(random_bytes(4))});
-      empty_tables(*database_);
+    std::uint64_t slot = 0;
+    std::string time;
+    database_->run("SELECT slot, changed_at FROM bookings ORDER BY slot DESC LIMIT 1", {},
+                   [&](std::span<const std::string_view> row) {
+                     slot = whole_number(row[0]).value_or(0);
+                     time = row[1];
+                     return false;
+                   });
+
+    bool has_newest = slot == 0;
+    agrees = true;
+    for (Position at{{slot - std::min<std::uint64_t>(slot, 1)}}; agrees && at.id < position_.id;) {
+      const std::optional<Journal::Page> page = journal.read(at, 1, true);
+      agrees = page && page->standing == Journal::Standing::known;
+      if (!agrees) break;
+      at = page->end;
+      for (const Journal::Line& line : page->lines) {
+        if (line.id.slot > position_.id.slot) break;
+        const TableEvent event = parse_table_event(line.json);
+        if (line.id.slot == slot) has_newest = event.time == time;
+        else agrees &= !event.booking && database_->has_rows("SELECT 1 FROM voyages WHERE voyage = $1", {event.voyage});
+      }
     }
-    database_->run("COMMIT");
-    read_position();
+    agrees &= has_newest;
   });
+  return agrees;
 }
 
-std::size_t ReadModel::advance(const Events& events, std::uint64_t end) {
-  const std::uint64_t from = position_;
-  const std::string name = name_;
+void ReadModel::reset() {
+  move_to({}, [&] { empty_tables(*database_); });
+}
+
+std::size_t ReadModel::advance(const Events& events, const Position& end) {
   std::size_t applied = 0;
-  bool is_retry = false;
+  move_to(end, [&] { applied = apply_events(*database_, events); });
+  return position_ == end ? applied : 0;
+}
+
+// If an attempt has committed, but its answer was lost, the next one finds the position moved.
+void ReadModel::move_to(const Position& end, const std::function<void()>& work) {
+  const std::string from = std::to_string(position_.id.slot), name = name_;
+  const std::string next_name = name.substr(0, kNameBytes) + suffix_of(end);
   with_retries([&] {
-    // The last attempt may have committed, although its answer was lost.
-    if (std::exchange(is_retry, true) && position_ == end) return;
     database_->begin_write();
-    bool is_next = false;
-    database_->run("UPDATE progress SET slot = $1 WHERE slot = $2 AND cluster = $3 RETURNING name",
-                   {std::to_string(end), std::to_string(from), group_},
-                   [&](std::span<const std::string_view> row) { return is_next = name_in(row[0]) == name; });
-    applied = is_next ? apply_events(*database_, events) : 0;
+    const bool is_next = database_->has_rows(
+        "UPDATE progress SET slot = $1, name = $2 WHERE slot = $3 AND name = $4 AND cluster = $5 RETURNING one",
+        {std::to_string(end.id.slot), next_name, from, name, group_});
+    if (is_next) work();
     database_->run(is_next ? "COMMIT" : "ROLLBACK");
-    if (is_next) position_ = end;
+    if (is_next) std::tie(position_, name_) = std::pair(end, next_name);
     else read_position();
   });
-  return applied;
 }
 
 // Closing the connection also ends the transaction that failed.
@@ -90,7 +127,8 @@ void ReadModel::with_retries(const std::function<void()>& work) {
       work();
       if (database_->is_gone())
         throw DatabaseError(DatabaseError::Kind::transient, "the database's file was deleted or replaced", "");
-      if (failed_at) std::cerr << fmt::format("breakwater: reconnected; the database is at slot {}\n", position_);
+      if (failed_at)
+        std::cerr << fmt::format("breakwater: reconnected; the database is at slot {}\n", position_.id.slot);
       return;
     } catch (const DatabaseError& error) {
       using enum DatabaseError::Kind;
@@ -125,7 +163,8 @@ void ReadModel::connect() {
     return is_new = false;
   });
   if (is_new) {
-    database_->run("INSERT INTO progress VALUES (1, $1, 0, $2, $3)", {group_, to_hex(random_bytes(4)), kTablesVersion});
+    database_->run("INSERT INTO progress VALUES (1, $1, 0, $2, $3)",
+                   {group_, to_hex(random_bytes(kNameBytes / 2)), kTablesVersion});
     create_tables(*database_);
   }
   database_->run("UPDATE progress SET one = 1");  // waits for a commit that is still under way
@@ -139,8 +178,8 @@ void ReadModel::read_position() {
     if (row[0] != group_)
       throw UserError(
           "--to: this database holds the bookings of another group, or of one before a restore; name an empty one");
-    position_ = whole_number(row[1]).value_or(0);
-    name_ = name_in(row[2]);
+    position_ = position_in(row[1], row[2]);
+    name_ = row[2];
     return has_row = true;
   });
   if (!has_row) throw UserError("--to: somebody has emptied the table 'progress'; name an empty database");

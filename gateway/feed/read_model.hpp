@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "gateway/feed/journal.hpp"
 #include "gateway/feed/tables.hpp"
 
 namespace breakwater::feed {
@@ -19,30 +20,32 @@ class ReadModel {
   // creates the tables if they are missing. If the first connection fails, it throws at once.
   ReadModel(std::string target, std::string group, std::optional<std::chrono::milliseconds> timeout);
 
-  // A random id in hex, stored in the database. It stays the same until some process calls reset().
-  const std::string& name() const { return name_; }
   // The database's last slot, when it was last read. Another process may move it forward, and a failover of the
-  // database may move it back.
-  std::uint64_t position() const { return position_; }
+  // database may move it back. It has no mark if release 4.0.0 or an earlier one wrote that slot.
+  const Position& position() const { return position_; }
   void refresh();
-  // Empties the tables, unless the database's name() has changed from `name`.
-  void reset(const std::string& name);
+  // For a position without a mark: whether the tables agree with the journal's last events up to there.
+  bool agrees_with(Journal& journal);
+  // Empties the tables, unless another process has moved the position.
+  void reset();
 
   // Applies the events after position(), up to `end`. It may call `events` several times, and must get the same ones.
   // Returns how many, or 0 if the database had another position. The caller then goes on from the new position().
-  std::size_t advance(const Events& events, std::uint64_t end);
+  std::size_t advance(const Events& events, const Position& end);
 
  private:
   void with_retries(const std::function<void()>& work);
   void connect();
   void read_position();
+  // Moves the position and runs `work` in one transaction, or else reads the position that another process has left.
+  void move_to(const Position& end, const std::function<void()>& work);
 
   const std::string target_, group_;
   const std::optional<std::chrono::milliseconds> timeout_;
   std::unique_ptr<Database> database_;  // null during an outage
   bool has_connected_ = false;
-  std::string name_;
-  std::uint64_t position_ = 0;
+  std::string name_;  // the column of that name: eight characters, and then the position with its mark, if it has one
+  Position position_;
 };
 
 }  // namespace breakwater::feed

@@ -16,7 +16,8 @@ namespace breakwater::feed {
 struct StateSnapshot {
   booking::BookingMachine machine;
   ClientNames client_names;
-  EventId end;      // the position from which a reader continues
+  EventId end;      // the id from which a reader continues
+  Mark mark;        // of its slot
   AgreedTime time;  // this host's clock when the copy was made
 
   // One of its booking::StateEvents as a line of JSON. It has no id.

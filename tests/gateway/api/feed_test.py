@@ -1,11 +1,13 @@
 """The change feed, while processes are killed and files are damaged."""
 
+import contextlib
 import json
 import shutil
+import sqlite3
 
 from gateway.api.books import Books
 from gateway.api.case import ApiTest
-from rig import TIMEOUT_S, full_tier
+from rig import TIMEOUT_S, full_tier, wait_until
 from rig.replay import reserve_many
 
 
@@ -64,6 +66,22 @@ class Feed(ApiTest):
         self.assertEqual(self.changes("--allow-stale"), events)
         self.cluster.kill(3)
         self.cluster.run("changes", "--allow-stale", "--timeout", 0.3, expect=3)
+
+    def test_a_gateway_mends_a_journal_that_is_damaged_while_it_runs(self):
+        self.cluster.launch(settings={"checkpoint_interval": 4})
+        for number in range(6):
+            self.cluster.reserve(number)
+        self.start_gateway()
+        events = wait_until(lambda: len(events := self.events()) == 7 and events, "the feed has all events")
+        file = self.cluster.dir / "followers/gateway-1/events.sqlite"
+        with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as journal:
+            journal.execute("UPDATE events SET json = replace(json, 'C-2', 'C-9')")
+
+        self.assertEqual(self.call(503, "GET", "/v1/changes?follow=false"), "journal")
+        is_ready = self.exchange("GET", "/readyz?for=reads")[0] == 200
+        self.assertTrue(not is_ready or self.events() == events)
+        wait_until(lambda: self.exchange("GET", "/readyz?for=reads")[0] == 200, "the gateway is ready again")
+        self.assertEqual(self.events(), events)
 
     def test_a_member_that_forges_slots_is_not_believed(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=bad-transfer"))

@@ -117,6 +117,79 @@ class AnotherHistory(ApiTest):
         self.wait_for(200, "new")
         self.assertEqual([event["booking"] for event in self.events()], [None, "new"])
 
+    def go_back_whole(self):
+        """The readers' own copies go back too, so only a position can tell the histories apart."""
+        self.gateway.stop()
+        self.cluster.stop()
+        shutil.rmtree(self.cluster.dir)
+        shutil.copytree(self.cluster.tmp / "snapshot", self.cluster.dir)
+        self.cluster.start()
+        self.start_gateway()
+
+    def test_a_position_names_its_history_when_the_whole_directory_goes_back(self):
+        self.launch()
+        for number in range(3):
+            self.cluster.reserve(f"lost-{number}")
+        self.start_gateway()
+        self.wait_for(200, "lost-2")
+        positions = self.events()[-1]["id"], self.position()
+        shorter, longer = self.cluster.tmp / "shorter", self.cluster.tmp / "longer"
+        for tables in shorter, longer:
+            self.cluster.run("changes", "--to", f"sqlite:{tables}")
+        self.go_back_whole()
+
+        self.assertEqual(self.call(410, "GET", f"/v1/changes?after={positions[0]}"), "diverged")
+        self.assertIn("its tables are rebuilt", self.cluster.run("changes", "--to", f"sqlite:{shorter}").stderr)
+        self.assertEqual(self.rows(shorter), set())
+        self.cluster.run("changes", "--follow", "--after", positions[0], expect=1)
+
+        sold = {self.cluster.reserve(f"new-{number}") and f"new-{number}" for number in range(9)}
+        self.wait_for(200, "new-8")
+        for after in positions:
+            self.assertEqual(self.call(410, "GET", f"/v1/changes?after={after}"), "diverged")
+            refused = self.cluster.run("changes", "--after", after, expect=1)
+            self.assertEqual((refused.stdout, "--checkpoint" in refused.stderr), ("", True))
+        for tables in shorter, longer:
+            self.cluster.run("changes", "--to", f"sqlite:{tables}")
+            self.assertEqual(self.rows(tables), sold)
+        self.assertEqual([copy.name for copy in self.cluster.dir.glob("followers/[cd]*")], ["changes-1"])
+
+    def as_of_release_4_0(self, tables):
+        """Takes the marks out of a database and the journals, and gives the database a learner of its own."""
+        followers = self.cluster.dir / "followers"
+        for file, statement in (
+            (tables, "UPDATE progress SET name = substr(name, 1, 8)"),
+            *((journal, "DROP TABLE marks") for journal in followers.glob("*/events.sqlite")),
+        ):
+            with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as database:
+                database.execute(statement)
+        (followers / "changes-1").rename(followers / "database-3030-1")
+
+    def test_databases_and_ids_without_a_mark_go_on_in_their_own_history(self):
+        self.launch()
+        self.start_gateway()
+        self.wait_for(200, "lost")
+        events, tables = self.events(), self.cluster.tmp / "tables"
+        self.cluster.open("W", "C", 1)
+        self.cluster.run("changes", "--to", f"sqlite:{tables}")
+        self.gateway.stop()
+        self.as_of_release_4_0(tables)
+        shutil.copy(tables, of_lost_history := self.cluster.tmp / "other")
+
+        self.cluster.reserve("next")
+        done = self.cluster.run("changes", "--json", "--to", f"sqlite:{tables}")
+        self.assertEqual((json.loads(done.stdout)["events"], done.stderr), (1, ""))
+        self.assertEqual(list(self.cluster.dir.glob("followers/database-*")), [])
+        self.start_gateway()
+        self.wait_for(200, "next")
+        self.assertEqual(self.events()[:2], events)
+        self.assertEqual(self.events(f"/v1/changes?follow=false&after={events[0]['slot']}/0")[0], events[1])
+
+        self.go_back_whole()
+        sold = {self.cluster.reserve(f"new-{number}") and f"new-{number}" for number in range(6)}
+        self.assertIn("are rebuilt", self.cluster.run("changes", "--to", f"sqlite:{of_lost_history}").stderr)
+        self.assertEqual(self.rows(of_lost_history), sold)
+
     def test_neither_a_liar_nor_a_restart_nor_a_reconfiguration_discards_a_copy(self):
         self.cluster.launch(
             "--fault-injection", start=("--byzantine", "1=bad-transfer"), settings={"checkpoint_interval": 4}
