@@ -48,7 +48,8 @@ bool Workload::is_read(std::uint64_t call) const {
   return call % kAllPpm * share % kAllPpm + share >= kAllPpm;
 }
 
-std::string unique_prefix(std::string_view name) {
+// Returns `name` and a random part, such as "load-3fa81c09e2-", for ids that no other run has made.
+static std::string unique_prefix(std::string_view name) {
   constexpr std::size_t kRandomBytes = 5;
   return fmt::format("{}-{}-", name, to_hex(random_bytes(kRandomBytes)));
 }

@@ -47,7 +47,4 @@ struct Workload {
   bool is_expected(const booking::Result& result) const;
 };
 
-// Returns `name` and a random part, such as "load-3fa81c09e2-", for ids that no other run has made.
-std::string unique_prefix(std::string_view name);
-
 }  // namespace breakwater::bench

@@ -25,7 +25,7 @@ std::string_view trimmed(std::string_view text) {
   return text;
 }
 
-std::string folded(std::string_view text) {
+static std::string folded_piece(std::string_view text) {
   const auto plain_space = [](utf8proc_int32_t character, void*) -> utf8proc_int32_t {
     return utf8proc_category(character) == UTF8PROC_CATEGORY_ZS ? ' ' : character;
   };
@@ -40,6 +40,20 @@ std::string folded(std::string_view text) {
 
   std::string result(mapped, mapped + size);
   std::erase(result, ' ');
+  return result;
+}
+
+// utf8proc sorts a run of combining marks in quadratic time, so it gets a long text in pieces.
+std::string folded(std::string_view text) {
+  constexpr std::size_t kPieceBytes = 128;
+  const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
+  std::string result;
+  while (!text.empty()) {
+    const std::string_view piece(
+        text.begin(), std::ranges::find_if(text.substr(std::min(text.size(), kPieceBytes)), begins_character));
+    result += folded_piece(piece);
+    text.remove_prefix(piece.size());
+  }
   return result;
 }
 

@@ -188,6 +188,7 @@ bool CsvReader::next(CsvRecord& record) {
     const std::string_view taken = unread().substr(0, unread().size() - rest.size());
     record.line = std::exchange(line_, line_ + count_line_ends(taken));
     at_ += taken.size();
+    has_line_end_ = taken.ends_with('\n') || taken.ends_with('\r');
     const bool may_span_lines = line_ - record.line > 1 || rest.empty();  // the last line may lack its end
     if (const auto below = may_span_lines ? swallowed_line(taken, separator_, record.cells.size()) : std::nullopt) {
       throw error_at(record.line, fmt::format("a quote opens in this line, and makes line {} part of its cell, though "

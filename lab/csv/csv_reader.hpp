@@ -43,6 +43,7 @@ class CsvReader {
   // Reads the next record that is not empty. Returns false at the end of the file.
   bool next(CsvRecord& record);
 
+  bool has_line_end() const { return has_line_end_; }  // of that record
   const std::string& name() const { return name_; }
   char separator() const { return separator_; }
   const std::vector<CsvRecord>& title() const { return title_; }  // the records above the header
@@ -60,6 +61,7 @@ class CsvReader {
   std::string undecoded_, text_;
   std::size_t at_ = 0, line_ = 1;  // of the next record in `text_`
   char separator_ = ',';
+  bool has_line_end_ = true;
   std::vector<CsvRecord> title_;
 };
 

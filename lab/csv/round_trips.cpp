@@ -21,6 +21,7 @@ using Records = std::span<const CsvRecord>;  // the first is the header
 constexpr std::size_t kMaxRoundTripsBytes = std::size_t{4} << 20;
 constexpr std::string_view kFromHeadings[] = {"from", "source", "src", "origin"};
 constexpr std::string_view kToHeadings[] = {"to", "destination", "dest", "dst", "target"};
+constexpr std::string_view kPlaceNouns[] = {"name", "region", "zone", "location", "site", "city"};  // as in src_region
 constexpr std::string_view kValueHeadings[] = {"", "rtt", "roundtrip", "roundtriptime", "latency", "ping"};
 constexpr std::string_view kSumLabels[] = {"total", "sum", "average", "mean"};
 constexpr std::string_view kMilliseconds[] = {"ms", "msec", "millis", "millisecond", "milliseconds", "millisekunden"};
@@ -88,7 +89,13 @@ bool may_be_grouped(std::string_view number) {
 
 std::optional<std::size_t> column_headed(const CsvRecord& header, std::span<const std::string_view> headings) {
   for (std::size_t column = 0; column < header.cells.size(); ++column) {
-    if (std::ranges::contains(headings, folded(header.cells[column]))) return column;
+    std::string name;
+    for (const std::string& word : words_of_heading(header.cells[column])) name += word;
+    for (const std::string_view noun : kPlaceNouns) {
+      if (name.ends_with(noun)) name.resize(name.size() - noun.size());
+      if (name.starts_with(noun)) name.erase(0, noun.size());
+    }
+    if (std::ranges::contains(headings, name)) return column;
   }
   return std::nullopt;
 }
@@ -117,6 +124,8 @@ struct RowLabels {
 
 RowLabels row_labels(Records records) {
   constexpr std::size_t kMaxColumnsBefore = 3;
+  // This runs for each line that may be the header, so it folds only the start of a long cell.
+  const auto key_of = [](std::string_view cell) { return folded(cell.substr(0, 256)); };
   const CsvRecord& header = records.front();
   const std::size_t width = header.width();
   RowLabels best;
@@ -125,11 +134,11 @@ RowLabels row_labels(Records records) {
     std::set<std::string> labels;
     for (const CsvRecord& row : records.subspan(1)) {
       // In a symmetric matrix, a column of round trips repeats the numbers of a row.
-      if (column == 0 || !is_number(row.cell(column))) labels.insert(folded(row.cell(column)));
+      if (column == 0 || !is_number(row.cell(column))) labels.insert(key_of(row.cell(column)));
     }
     labels.erase("");
     std::size_t matches = 0;
-    for (const std::size_t other : columns_beside(header, column)) matches += labels.erase(folded(header.cells[other]));
+    for (const std::size_t other : columns_beside(header, column)) matches += labels.erase(key_of(header.cells[other]));
     if (matches > best.matches) best = {column, matches};
   }
   return best;

@@ -55,6 +55,7 @@ BOOST_AUTO_TEST_CASE(each_form_of_a_table_gives_the_same_round_trips) {
         "region,paris,tokyo,note\nparis,0,1200.5,by cable\ntokyo,1200.5,0,\n", "from,to,ms\nparis,tokyo,1200.5\n",
         "Pairs\nsite 1|site 2|time\nparis|tokyo|1200.5 ms\ntokyo|paris|1200.5 ms\n", "paris,tokyo,1200.5\n",
         "source,destination,Latency (ms),loss\nparis,tokyo,1200.5,0\nAverage,,1200.5\n",
+        "src_region,dst_region,rtt_ms,loss\nparis,tokyo,1200.5,0\n",
         "from,to,\n,paris,tokyo\nparis,,1200.5\ntokyo,1200.5,\n",  // a pivot table
         "Pings from the US for 60 s\nregion,paris,tokyo\nparis,,1200.5\ntokyo,1200.5,\n",
         "RTT;Hops;To;From\n1200,5;9;tokyo;paris\n"}) {

@@ -63,24 +63,6 @@ class Replays(ClusterTest):
         self.trace.write_text(HEADER + f"2030-01-01,reserve,V,{'c' * 62},1\n")
         expect_refusal(self.cluster.run("replay", self.trace, expect=None), "-10 has 65 bytes, but the limit is 64")
 
-    def test_the_stays_of_each_replay_get_ids_of_their_own(self):
-        self.cluster.start()
-        self.trace.write_text("Booked,Check-in,Departure,Class\n2030-01-01,2030-03-04,2030-03-06,Deluxe\n")
-        replay = (
-            "replay",
-            self.trace,
-            "--desks",
-            1,
-            "--column",
-            "arrival=Check-in",
-            "--capacity",
-            "default=9, Deluxe = 2",
-        )
-        results = [self.cluster.ask(*replay) for _ in range(3)]
-        self.assertEqual([result["refused"] for result in results], [{}, {}, {"sold_out": 1}])
-        suites = self.cluster.ask("book", "show", "--voyage", "2030-03-05")["result"]["suites"]
-        self.assertEqual([suite["booking"] for suite in suites], [result["id_prefix"] + "1" for result in results[:2]])
-
     @unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "a sanitizer takes memory of its own")
     def test_a_million_lines_take_little_memory(self):
         """The file alone is larger than the limit. Its order is mixed, so that it must be sorted."""

@@ -1,5 +1,5 @@
 // Booking traces: what is read, and that each fault is named by file and line.
-#include "bench/live/booking_trace.hpp"
+#include "bench/replay/booking_trace.hpp"
 
 #include <fmt/format.h>
 
@@ -7,6 +7,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "lab/csv/cells.hpp"
 #include "sdk/config/user_error.hpp"
 #include "tests/support/assertions.hpp"
 
@@ -18,7 +19,8 @@ const std::string kGood = "2026-01-02,reserve,V1,Inside,7\n";
 const std::string kStays = "booked,arrival,nights,class\n";
 
 Trace trace_of(const std::string& text, const std::vector<std::string>& columns = {}) {
-  return {CsvReader::of_text(text, "trace.csv"), {parse_column_headings(columns), "s-"}};
+  const std::string id_prefix = folded(text).contains("action") ? "" : "s-";
+  return {CsvReader::of_text(text, "trace.csv"), {parse_column_headings(columns), id_prefix}};
 }
 
 std::vector<TraceEvent> events_of(const std::string& text, const std::vector<std::string>& columns = {}) {
@@ -109,11 +111,64 @@ BOOST_AUTO_TEST_CASE(each_form_of_a_stay_gives_the_same_command) {
       {kStays + "2030-01-01,2030-03-31T23:30:00-05:00,2,A", {}},
       {"booked,arrival,departure,class\n1/1/2030,3/31/2030 3:00 PM,4/2/2030 10:00 AM,A", {}},
       {"booked,arrival,nights,departure,class\n2030-01-01,2030-03-31,2,Hamburg,A", {}},
-      {"Check-in,Check out,nights,Room\n31 Mar 2030,2 Apr 2030,9,A",
+      {"Check-in,Check out,nights,Room\n31 Mar 2030,2 Apr 2030,2,A",
        {"booked=Check-in", "Arrival=check-in", "departure=Check out", "class=Room"}}};
   const booking::Reserve stay{{{"2030-03-31", "2030-04-01"}, std::nullopt, "A"}, "s-1"};
   for (const auto& [text, columns] : kForms)
     BOOST_TEST(events_of(text, columns).at(0).command == booking::Command(stay), text);
+}
+
+BOOST_AUTO_TEST_CASE(a_cancelled_stay_is_found_in_any_column) {
+  const auto is_refused = [](const std::string& heading, const std::string& cell) {
+    return fault_of(fmt::format("booked,arrival,nights,class,{}\n2030-01-01,2030-02-01,1,A,{}\n", heading, cell)) !=
+           "none";
+  };
+  using Cells = std::vector<std::pair<std::string, std::string>>;
+  for (const auto& [heading, cell] : Cells{{"Reservation state", "cancelled by guest"},
+                                           {"Cancelled at", "14/01/2030 18:30"},
+                                           {"is_canceled", "1"},
+                                           {"IsCancelled", "TRUE"},
+                                           {"status", "No-Show"},
+                                           {"status", "CANCELLED_BY_HOTEL"},
+                                           {"Notes", "Guest cancelled"},
+                                           {"Outcome", "no show"},
+                                           {"Stornodatum", "14.01.2030"},
+                                           {"Cancellation", "yes"},
+                                           {"cancellation_reason", "illness"},
+                                           {"No-show", "x"},
+                                           {"Info", "storniert"}})
+    BOOST_TEST(is_refused(heading, cell), heading << ": " << cell);
+  for (const auto& [heading, cell] : Cells{{"Cancellation policy", "Cancelled stays pay 50 %"},
+                                           {"Cancelled at", ""},
+                                           {"Cancelled at", "0000-00-00"},
+                                           {"is_canceled", "0"},
+                                           {"Cancelled", "No"},
+                                           {"booking_status", "Not_Canceled"},
+                                           {"previous_cancellations", "2"},
+                                           {"previous_bookings_not_canceled", "3"},
+                                           {"Free cancellation until", "2030-01-20"},
+                                           {"Cancellation fee", "50"},
+                                           {"Cancellable", "yes"},
+                                           {"Cancellation", "flexible"},
+                                           {"Rate", "Free cancellation"},
+                                           {"Guest", "Cancellara"},
+                                           {"Notes", "no shower"},
+                                           {"Notes", "can be cancelled"},
+                                           {"status", "cancellable"}})
+    BOOST_TEST(!is_refused(heading, cell), heading << ": " << cell);
+}
+
+BOOST_AUTO_TEST_CASE(the_content_names_a_file_and_its_stays) {
+  const auto read = [](const std::string& text) { return Trace(CsvReader::of_text(text, "trace.csv"), {}); };
+  const std::string header = "booked,arrival,nights,class,guest\n", ada = "2030-01-01,2030-03-31,2,A,Ada\n",
+                    ben = "2030-01-02,2030-03-31,1,A,Ben\n";
+  const Trace first = read(header + ada + ben), reversed = read(header + ben + ada);
+  const Trace saved_again =
+      read("Guest;Booked;Arrival;Nights;Class\r\nADA;1.1.2030;31.3.2030;2;A\r\nBEN;2.1.2030;31.3.2030;1;A");
+  BOOST_TEST((saved_again.name() == first.name() && saved_again.id_prefix() == first.id_prefix()));
+  BOOST_TEST((reversed.name() == first.name() && reversed.id_prefix() != first.id_prefix()));
+  for (const std::string& other : {header + ada, header + ada + "2030-01-02,2030-03-31,1,A,Cy\n"})
+    BOOST_TEST((read(other).name() != first.name() && read(other).id_prefix() != first.id_prefix()), other);
 }
 
 BOOST_AUTO_TEST_CASE(a_header_alone_is_a_trace_of_nothing) { BOOST_TEST(events_of(kHeader).empty()); }
@@ -211,6 +266,11 @@ const Fault kFaults[] = {
      ":2: a quote opens in this line, and makes line 3 part of its cell"},
     {"a cancelled stay", "booked,arrival,nights,class,Status\n2030-01-01,2030-02-01,1,A,Cancelled\n",
      ":2: the column 'Status' says 'Cancelled'"},
+    {"nights against the departure", "booked,arrival,departure,nights,class\n2030-01-01,2030-03-01,2030-03-08,2,C\n",
+     ":2: this stay has 2 nights, but there are 7"},
+    {"cut within the last cell that counts",
+     "booked,arrival,class,nights,guest\n2030-01-01,2030-03-01,C,2,Ada\n2030-01-03,2030-04-01,C,1",
+     ":3: the file ends within this line, after 4 of 5 fields"},
     {"a year that may be first", kStays + "2030-01-01,30-Mar-01,1,A\n", ":2: '30-Mar-01' is ambiguous: day and year"},
     {"no id", kHeader + "2026-01-02,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
     {"an id with a blank", kHeader + kGood + kGood + "2026-01-02,reserve,V1,C,7 7\n", ":4: the booking must be"},

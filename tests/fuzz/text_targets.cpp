@@ -1,7 +1,7 @@
 // Files that people write.
 #include <sstream>
 
-#include "bench/live/booking_trace.hpp"
+#include "bench/replay/booking_trace.hpp"
 #include "core/assert.hpp"
 #include "lab/scenario/file.hpp"
 #include "sdk/config/cluster_config.hpp"

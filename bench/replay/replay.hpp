@@ -1,54 +1,46 @@
 // Sends a booking trace to a live group, and counts the outcomes. Progress goes to stderr.
 #pragma once
 
-#include "bench/live/capacities.hpp"
-#include "bench/live/load.hpp"
-#include "bench/live/trace_queue.hpp"
+#include "bench/replay/capacities.hpp"
+#include "bench/replay/trace_queue.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
 
-struct ReplayArguments {
-  std::string trace, capacity;
-  std::vector<std::string> columns;
-  std::uint32_t desks = 8, bundle = 1, outstanding = 1;
+// One desk keeps the file's order. Several race each other.
+struct ReplayOptions {
+  std::uint32_t desks, bundle, outstanding;
+  std::chrono::milliseconds timeout;  // of each request
 };
 
 class TraceReplay {
  public:
-  // `arguments` and `trace` must outlive the replay.
-  TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments,
-              const Trace& trace, Capacities capacities);
+  // `trace` must outlive the replay.
+  TraceReplay(const ClusterDir& cluster, const ReplayOptions& options, const Trace& trace, Capacities capacities);
 
   // Opens every (voyage, class) of the trace. Returns false if a request got no answer. Throws UserError if a class
   // cannot be opened, or exists with another size than --capacity gives it.
   bool open_voyages();
 
-  void run();
+  // Returns whether every line has an outcome, from this run or an earlier one. Throws UserError.
+  bool run();
 
   // Returns the totals; call it after the last send. Commands in flight count as unknown, because they may still run.
   const LoadTotals& settle();
+  std::size_t lines_before() const { return queues_.empty() ? 0 : queues_.front().lines_before(); }
   double seconds() const { return std::chrono::duration<double>(finished_ - started_).count(); }
 
  private:
   static constexpr std::size_t kOpensPerRequest = 64;
 
-  // One client's share of the trace. Only its next commands are encoded, so that a long trace takes little memory.
-  struct Share {
-    std::deque<std::uint32_t> unqueued;  // indexes into the trace
-    TraceQueue queue;
-  };
-
   // Sends one request as the operator, and waits for its results. Returns nothing if it got none.
   std::optional<std::vector<Bytes>> ask(std::vector<Bytes> commands);
   // Compares these classes of an open voyage with --capacity. It returns and throws like open_voyages().
   bool check_capacities(const std::string& voyage, const std::set<std::string>& classes);
-  void count(const RequestOutcome& outcome, std::size_t sent);
-  // Sends the share's next commands as one request. Returns false if none may be sent now.
-  bool send_bundle(ClusterClient& desk, Share& share, std::size_t& left);
+  void make_queues();
+  void send_next(ClusterClient& desk, TraceQueue& queue);
 
-  std::chrono::milliseconds timeout_;
-  const ReplayArguments& arguments_;
+  const ReplayOptions options_;
   const Trace& trace_;
   const Capacities capacities_;
   bool has_classes_of_unknown_size_ = false;  // they were open already, and --capacity does not name them
@@ -56,9 +48,10 @@ class TraceReplay {
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;
   std::vector<ClusterClient*> clients_;
+  std::vector<ClientId> desk_ids_;
   LoadTotals totals_;
-  std::uint64_t unanswered_ = 0;  // requests in a row that timed out
-  std::size_t under_way_ = 0;     // commands in flight
+  std::deque<TraceQueue> queues_;               // one for each desk
+  std::vector<std::function<void()>> answers_;  // they wait until the clients have returned, because they may throw
   ClientProxy::Clock::time_point started_{}, finished_{};
 };
 

@@ -1,4 +1,4 @@
-#include "bench/live/trace_columns.hpp"
+#include "bench/replay/trace_columns.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -143,6 +143,14 @@ TraceColumns find_trace_columns(CsvReader& file, const ColumnHeadings& headings)
     const auto place = static_cast<std::size_t>(std::ranges::find(cells, folded(heading)) - cells.begin());
     columns.*column.place = place;
     columns.needed_cells = std::max(columns.needed_cells, place + 1);
+  }
+
+  for (std::size_t place = 0; place < cells.size(); ++place) {
+    const auto is_there = [&](const TraceColumn& column) { return columns.*column.place == place; };
+    if (std::ranges::any_of(*fit.format, is_there)) continue;
+    const bool is_length = columns.arrival && cells[place] == (columns.nights ? "departure" : "nights");
+    if (is_length && !columns.second_length) columns.second_length = place;
+    else columns.others.push_back(place);
   }
   return columns;
 }

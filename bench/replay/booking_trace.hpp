@@ -8,8 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "bench/live/trace_columns.hpp"
+#include "bench/replay/trace_columns.hpp"
 #include "breakwater/booking.hpp"
+#include "core/bytes.hpp"
 
 namespace breakwater {
 
@@ -24,19 +25,33 @@ struct TraceEvent {
 
 struct TraceOptions {
   ColumnHeadings headings = {};
-  std::string stay_id_prefix = {};  // a stay's id is this, and then its number in the file, from 1
+  // Each id begins with this. A stay's id goes on with its number in the file, from 1, and by default its prefix comes
+  // from the file's content.
+  std::optional<std::string> id_prefix = {};
 };
 
 // The lines of a trace, in the order of their dates. Lines of one date keep the file's order, which is reversed if the
-// dates only ever descend. A line takes 40 bytes and its id, because its command is made only when it is asked for.
+// dates only ever descend. A line takes 44 bytes and its id, because its command is made only when it is asked for.
 class Trace {
  public:
   // Shows its progress on stderr. Throws UserError that names the file, the line and what is wrong with it.
   Trace(CsvReader file, const TraceOptions& options);
 
   std::size_t size() const { return rows_.size(); }
-  TraceEvent event(std::size_t index) const;
+  // A digest in hex of the lines and the prefix. It does not depend on how the file spells or separates its cells.
+  const std::string& name() const { return name_; }
+  const std::string& id_prefix() const { return id_prefix_; }
+
+  TraceEvent event(std::size_t index, const booking::Guard& guard = {}) const;
   booking::BookingId booking_of(std::size_t index) const;
+  bool reserves(std::size_t index) const { return rows_[index].action == Action::reserve; }
+  bool cancels(std::size_t index) const { return rows_[index].action == Action::cancel; }
+  // A number for the line's booking, if any line confirms or cancels that.
+  std::optional<std::uint32_t> changed_booking(std::size_t index) const;
+  // Whether two events name the same voyage and class.
+  bool have_same_class(std::size_t a, std::size_t b) const {
+    return rows_[a].voyage == rows_[b].voyage && rows_[a].suite_class == rows_[b].suite_class;
+  }
 
   bool has_stays() const { return has_stays_; }
   const std::deque<std::string>& classes() const { return classes_; }
@@ -62,13 +77,17 @@ class Trace {
   std::string_view id_in(const Row& row) const { return std::string_view(ids_).substr(row.id, row.id_bytes); }
   void sort_by_time(const std::string& file);
   std::string find_doubt_about_order(const std::string& file) const;
+  void number_changed_bookings();
+  Digest digest_of_lines(std::uint64_t other_cells) const;
+  std::string default_stay_prefix(const Digest& lines) const;
 
-  std::string stay_id_prefix_;
+  std::string name_, id_prefix_;
   bool has_stays_ = false;
   std::deque<Row> rows_;
   std::deque<std::string> voyages_, classes_;
   std::vector<std::chrono::sys_days> days_;
   std::string ids_;
+  std::vector<std::uint32_t> changed_bookings_;  // for each row, from 1, or 0; empty if all would be 0
   std::string doubt_about_order_;
 };
 

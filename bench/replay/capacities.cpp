@@ -1,4 +1,4 @@
-#include "bench/live/capacities.hpp"
+#include "bench/replay/capacities.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,19 +1,24 @@
-#include "bench/live/booking_trace.hpp"
+#include "bench/replay/booking_trace.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cmath>
+#include <ranges>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 
 #include "admin/progress.hpp"
+#include "bench/replay/cancelled_stays.hpp"
 #include "booking/limits.hpp"
 #include "booking/names.hpp"
 #include "booking/new_names.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/keyed_hash.hpp"
 #include "lab/csv/cells.hpp"
 #include "lab/csv/date_table.hpp"
 #include "lab/csv/name_table.hpp"
@@ -26,10 +31,10 @@ class Trace::Reader {
   Reader(Trace& trace, CsvReader& file, const ColumnHeadings& headings)
       : trace_(trace), file_(file), columns_(find_trace_columns(file, headings)) {}
 
-  void read_all() {
+  // Returns a sum over the cells that the replay does not use.
+  std::uint64_t read_all() {
     trace_.has_stays_ = columns_.arrival.has_value();
     expect_no_booking_in_title();
-    find_status_columns();
     ProgressLine progress("lines read", std::nullopt);
     while (file_.next(record_)) {
       if (record_.cells == columns_.header.cells || is_sum()) continue;  // joined exports repeat their header
@@ -41,13 +46,15 @@ class Trace::Reader {
 
     trace_.days_ = dates_.settle();
     for (Row& row : trace_.rows_) row.time += trace_.days_[row.day].time_since_epoch();
-    if (columns_.departure) count_nights();
+    if (trace_.has_stays_) count_nights();
     trace_.voyages_ = std::move(voyages_).names();
     trace_.classes_ = std::move(classes_).names();
+    return other_cells_;
   }
 
  private:
   static constexpr std::size_t kRowsPerProgress = 4096;
+  static constexpr std::uint32_t kNoDeparture = UINT32_MAX;
   static constexpr std::size_t kMaxClassBytes = booking::kMaxNameBytes - 2;         // its first suite is named CLASS-1
   static constexpr std::string_view kActions[] = {"reserve", "confirm", "cancel"};  // as Action
 
@@ -79,27 +86,46 @@ class Trace::Reader {
     return std::ranges::contains(kWords, folded(first.substr(0, first.find(':'))));
   }
 
-  void find_status_columns() {
-    for (std::size_t column = 0; column < columns_.header.cells.size(); ++column) {
-      const std::string heading = folded(columns_.header.cells[column]);
-      if (heading.ends_with("status") || heading == "state") status_columns_.push_back(column);
-    }
+  void expect_not_cancelled() const {
+    const std::optional<std::size_t> column = cancelled_.find(record_);
+    if (!column) return;
+    throw mistake(
+        fmt::format("the column {} says {}, so this stay was cancelled, but each stay would take a suite; "
+                    "remove such lines, or remove that column to book them all",
+                    cell_in_words(columns_.header.cells[*column]), cell_in_words(record_.cell(*column))));
   }
 
-  // Each stay takes a suite, but an export may also list those that did not take place.
-  void expect_not_cancelled() const {
-    static constexpr std::string_view kStems[] = {"cancel", "storn", "noshow", "no-show", "no_show"};
-    for (const std::size_t column : status_columns_) {
-      const std::string status = folded(record_.cell(column));
-      if (std::ranges::none_of(kStems, [&](std::string_view stem) { return status.starts_with(stem); })) continue;
+  // An export may leave out the empty cells at the end of each line. So only a line that is shorter than all before it
+  // shows that it was cut.
+  void expect_not_cut() {
+    const std::size_t cells = record_.cells.size();
+    if (!file_.has_line_end() && cells < fewest_cells_) {
       throw mistake(
-          fmt::format("the column {} says {}, but each stay would take a suite; remove such lines, or remove "
-                      "that column to book them all",
-                      cell_in_words(columns_.header.cells[column]), cell_in_words(record_.cell(column))));
+          fmt::format("the file ends within this line, after {} of {} fields; get the whole file, or add the "
+                      "missing separators",
+                      cells, fewest_cells_));
+    }
+    fewest_cells_ = std::min(fewest_cells_, cells);
+  }
+
+  // Two files that differ only in their guests are different files. Cells with digits do not count, because a
+  // spreadsheet changes the spelling of dates and amounts.
+  void add_other_cells() {
+    for (const std::size_t column : columns_.others) {
+      const std::string_view cell = record_.cell(column);
+      if (cell.empty() || cell.find_first_of("0123456789") != std::string_view::npos) continue;
+      std::string key;
+      for (const char c : cell) {
+        const auto byte = static_cast<unsigned char>(c);
+        if (std::isalpha(byte) != 0 || byte > '~') key += static_cast<char>(std::tolower(byte));
+      }
+      if (!key.empty()) other_cells_ += short_hash(ShortHashKey{}, as_bytes(key));
     }
   }
 
   Row read_row() {
+    expect_not_cut();
+    add_other_cells();
     if (record_.width() > columns_.header.cells.size() || record_.cells.size() < columns_.needed_cells) {
       throw mistake(fmt::format("this line has {}, but the header has {}; correct or remove it",
                                 plural(record_.cells.size(), "field"), columns_.header.cells.size()));
@@ -139,6 +165,8 @@ class Trace::Reader {
     const std::string& id = record_.cells[*columns_.booking];
     if (!booking::is_booking_id(id))
       throw mistake("the booking must be 1 to 64 characters of A-Za-z0-9._-, but is " + cell_in_words(id));
+    if (!trace_.id_prefix_.empty() && !booking::is_booking_id(trace_.id_prefix_ + id))
+      throw mistake("with --id-prefix, this booking has more than 64 characters; give a shorter prefix");
     row.action = read_action();
     if (row.action == Action::reserve && booking::is_dot_segment(id)) throw mistake(booking::kDotNameRefusal);
     row.voyage = read_name(voyages_, *columns_.voyage, "voyage", booking::kMaxNameBytes);
@@ -147,14 +175,22 @@ class Trace::Reader {
     trace_.ids_ += id;
   }
 
+  std::string_view second_length() const { return columns_.second_length ? record_.cell(*columns_.second_length) : ""; }
+
   void read_stay(Row& row) {
     expect_not_cancelled();
     row.id = static_cast<std::uint32_t>(trace_.size() + 1);
     row.arrival = dates_.add_day(record_.cells[*columns_.arrival], "arrival", record_.line);
+    row.departure = kNoDeparture;
     if (columns_.departure) {
       row.departure = dates_.add_day(record_.cells[*columns_.departure], "departure", record_.line);
+      const double also = decimal_number(second_length()).value_or(0);
+      if (also >= 1 && std::trunc(also) >= also) set_nights(row, also);
       return;
     }
+
+    if (const auto date = split_time(second_length()); date && read_day(date->day))
+      row.departure = dates_.add_day(second_length(), "departure", record_.line);
     const std::string& cell = record_.cells[*columns_.nights];
     const double nights = decimal_number(cell).value_or(0);
     if (nights < 1 || std::trunc(nights) < nights) {
@@ -182,29 +218,86 @@ class Trace::Reader {
 
   void count_nights() {
     for (Row& row : trace_.rows_) {
+      if (row.departure == kNoDeparture) continue;
       const std::chrono::sys_days arrival = trace_.days_[row.arrival], departure = trace_.days_[row.departure];
       if (departure <= arrival) {
         throw file_.error_at(row.line, fmt::format("the departure, {}, is not after the arrival, {}; correct or remove "
                                                    "the line",
                                                    iso_date(departure), iso_date(arrival)));
       }
-      set_nights(row, static_cast<double>((departure - arrival).count()));
+      const std::int64_t nights = (departure - arrival).count();
+      if (row.nights == 0) set_nights(row, static_cast<double>(nights));
+      if (row.nights == nights) continue;
+      throw file_.error_at(row.line,
+                           fmt::format("this stay has {}, but there are {} from the arrival, {}, to the "
+                                       "departure, {}; correct one of them",
+                                       plural(row.nights, "night"), nights, iso_date(arrival), iso_date(departure)));
     }
   }
 
   Trace& trace_;
   CsvReader& file_;
   const TraceColumns columns_;
-  std::vector<std::size_t> status_columns_;
+  const CancelledStays cancelled_{columns_.header};
+  std::size_t fewest_cells_ = columns_.header.width();
+  std::uint64_t other_cells_ = 0;
   CsvRecord record_;
   DateTable dates_{file_};
   NameTable voyages_{file_, "voyage"}, classes_{file_, "class"};
   std::uint64_t all_nights_ = 0;
 };
 
-Trace::Trace(CsvReader file, const TraceOptions& options) : stay_id_prefix_(options.stay_id_prefix) {
-  Reader(*this, file, options.headings).read_all();
+Trace::Trace(CsvReader file, const TraceOptions& options) : id_prefix_(options.id_prefix.value_or("")) {
+  const std::uint64_t other_cells = Reader(*this, file, options.headings).read_all();
   sort_by_time(file.name());
+  number_changed_bookings();
+
+  const Digest lines = digest_of_lines(other_cells);
+  name_ = to_hex(hash("trace name", lines.view(), as_bytes(id_prefix_)).view().first(8));
+  if (has_stays_ && !options.id_prefix) id_prefix_ = default_stay_prefix(lines);
+}
+
+void Trace::number_changed_bookings() {
+  std::unordered_map<std::string_view, std::uint32_t> numbers;
+  for (const Row& row : rows_) {
+    if (row.action != Action::reserve) numbers.try_emplace(id_in(row), numbers.size() + 1);
+  }
+  if (numbers.empty()) return;
+  for (const Row& row : rows_) {
+    const auto found = numbers.find(id_in(row));
+    changed_bookings_.push_back(found == numbers.end() ? 0 : found->second);
+  }
+}
+
+std::optional<std::uint32_t> Trace::changed_booking(std::size_t index) const {
+  const std::uint32_t number = changed_bookings_.empty() ? 0 : changed_bookings_[index];
+  return number == 0 ? std::nullopt : std::optional(number);
+}
+
+Digest Trace::digest_of_lines(std::uint64_t other_cells) const {
+  constexpr std::size_t kRowsPerPiece = 2048;
+  Digest digest = hash("trace start", Writer().u64(other_cells).bytes());
+  for (const auto rows : rows_ | std::views::chunk(kRowsPerPiece)) {
+    Writer piece;
+    for (const Row& row : rows) {
+      piece.u64(row.time.count()).u8(std::to_underlying(row.action)).blob(as_bytes(classes_[row.suite_class]));
+      if (has_stays_) {
+        piece.u64(days_[row.arrival].time_since_epoch().count()).u8(row.nights);
+      } else {
+        piece.blob(as_bytes(voyages_[row.voyage]));
+        piece.blob(as_bytes(id_in(row)));
+      }
+    }
+    digest = hash("trace", digest.view(), piece.bytes());
+  }
+  return digest;
+}
+
+// The same lines in another order give their numbers to other stays, and so need another prefix.
+std::string Trace::default_stay_prefix(const Digest& lines) const {
+  Writer numbers;
+  for (const Row& row : rows_) numbers.u32(row.id);
+  return fmt::format("stay-{}-", to_hex(hash("stay ids", lines.view(), numbers.bytes()).view().first(5)));
 }
 
 // A file whose dates ascend is taken as its author wrote it, so a doubt about its ties is only a warning. If we have
@@ -264,10 +357,10 @@ std::string Trace::find_doubt_about_order(const std::string& file) const {
 
 booking::BookingId Trace::booking_of(std::size_t index) const {
   const Row& row = rows_[index];
-  return has_stays_ ? stay_id_prefix_ + std::to_string(row.id) : std::string(id_in(row));
+  return has_stays_ ? id_prefix_ + std::to_string(row.id) : std::string(id_prefix_).append(id_in(row));
 }
 
-TraceEvent Trace::event(std::size_t index) const {
+TraceEvent Trace::event(std::size_t index, const booking::Guard& guard) const {
   const Row& row = rows_[index];
   TraceEvent event{{}, {}, classes_[row.suite_class], booking_of(index)};
   if (!has_stays_) event.voyages.push_back(voyages_[row.voyage]);
@@ -276,10 +369,10 @@ TraceEvent Trace::event(std::size_t index) const {
 
   switch (row.action) {
     case Action::reserve:
-      event.command = booking::Reserve{{event.voyages, std::nullopt, event.suite_class}, event.booking};
+      event.command = booking::Reserve{{event.voyages, std::nullopt, event.suite_class}, event.booking, guard};
       break;
-    case Action::confirm: event.command = booking::Confirm{event.booking}; break;
-    case Action::cancel: event.command = booking::Cancel{event.booking}; break;
+    case Action::confirm: event.command = booking::Confirm{event.booking, guard}; break;
+    case Action::cancel: event.command = booking::Cancel{event.booking, guard}; break;
   }
   return event;
 }

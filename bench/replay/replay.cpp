@@ -1,4 +1,4 @@
-#include "bench/live/replay.hpp"
+#include "bench/replay/replay.hpp"
 
 #include <fmt/format.h>
 
@@ -9,6 +9,7 @@
 #include "admin/interrupts.hpp"
 #include "admin/progress.hpp"
 #include "booking/limits.hpp"
+#include "core/sessions/call.hpp"
 #include "core/text/plural.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
@@ -23,40 +24,40 @@ static std::size_t desk_of(const booking::BookingId& booking, std::size_t desks)
   return desk;
 }
 
-void TraceReplay::count(const RequestOutcome& outcome, std::size_t sent) {
-  totals_.latency_us.add(static_cast<std::uint64_t>(outcome.latency.count()), sent);
-  if (outcome.status != ReplyStatus::executed) return totals_.give_up(sent);
-  totals_.commands += sent;
-  for (const Bytes& bytes : outcome.results) {
-    const auto result = booking::decode_result(bytes);
-    if (!result) ++totals_.unknown;
-    else if (result->accepted) ++totals_.accepted;
-    else ++totals_.refused[std::string(name_of(result->reason))];
-  }
+// Only a coordinator or an operator may move the bookmark.
+static std::string name_of_desk(const ClusterDir& cluster, std::uint32_t desk, std::uint32_t desks) {
+  std::string name = fmt::format("desk-{}", desk + 1);
+  const auto* const client = cluster.config.client_named(name);
+  return desks == 1 && client != nullptr && client->second.role == ClientRole::writer ? "operator" : name;
 }
 
-TraceReplay::TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments,
-                         const Trace& trace, Capacities capacities)
-    : timeout_(timeout),
-      arguments_(arguments),
+TraceReplay::TraceReplay(const ClusterDir& cluster, const ReplayOptions& options, const Trace& trace,
+                         Capacities capacities)
+    : options_(options),
       trace_(trace),
       capacities_(std::move(capacities)),
       io_(make_client_io()),
       operator_(cluster, "operator", io_) {
-  for (std::uint32_t d = 0; d < arguments.desks; ++d) {
-    desks_.push_back(std::make_unique<ClusterClient>(cluster, fmt::format("desk-{}", d + 1), io_,
-                                                     std::make_shared<PrivateNumbers>(random_u64)));
+  for (std::uint32_t d = 0; d < options.desks; ++d) {
+    const std::string name = name_of_desk(cluster, d, options.desks);
+    desks_.push_back(std::make_unique<ClusterClient>(cluster, name, io_, std::make_shared<PrivateNumbers>(random_u64)));
     clients_.push_back(desks_.back().get());
+    desk_ids_.push_back(cluster.config.client_named(name)->first);
   }
 }
 
 std::optional<std::vector<Bytes>> TraceReplay::ask(std::vector<Bytes> commands) {
-  std::optional<std::vector<Bytes>> results;
-  operator_.submit(std::move(commands), timeout_, [&](const RequestOutcome& outcome) {
-    if (outcome.status == ReplyStatus::executed) results = outcome.results;
-  });
-  while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
-  return results;
+  commands.insert(commands.begin(), encode(CallHeader{static_cast<std::uint16_t>(commands.size())}));
+  const ClientProxy::Clock::time_point end = ClientProxy::Clock::now() + options_.timeout;
+  for (auto now = ClientProxy::Clock::now(); now < end; now = ClientProxy::Clock::now()) {
+    std::vector<Bytes> results;
+    operator_.submit_calls(commands, now, end - now, [&](const RequestOutcome& outcome) { results = outcome.results; });
+    while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
+    if (results.size() != commands.size()) break;
+    if (decode_call_result(results.front()) == CallResult{}) return std::vector(results.begin() + 1, results.end());
+    operator_.forget_spent();  // the call came too late, so it asks for the group's time again
+  }
+  return std::nullopt;
 }
 
 bool TraceReplay::check_capacities(const std::string& voyage, const std::set<std::string>& classes) {
@@ -125,54 +126,52 @@ bool TraceReplay::open_voyages() {
   });
 }
 
-void TraceReplay::run() {
-  std::vector<Share> shares(desks_.size());
-  for (std::uint32_t i = 0; i < trace_.size(); ++i)
-    shares[desk_of(trace_.booking_of(i), desks_.size())].unqueued.push_back(i);
+void TraceReplay::make_queues() {
+  std::vector<std::vector<std::uint32_t>> shares(desks_.size());
+  for (std::uint32_t line = 0; line < trace_.size(); ++line)
+    shares[shares.size() == 1 ? 0 : desk_of(trace_.booking_of(line), shares.size())].push_back(line);
+
+  const auto suites = [this](const std::string& suite_class) {
+    return has_classes_of_unknown_size_ ? booking::kMaxSuitesPerClass : capacities_.of(suite_class);
+  };
+  for (std::size_t d = 0; d < shares.size(); ++d) {
+    std::optional<Bookmark> bookmark;
+    if (shares.size() == 1 && trace_.size() > 0) bookmark.emplace("replay-" + trace_.name(), trace_.size());
+    queues_.emplace_back(trace_, std::move(shares[d]), std::move(bookmark),
+                         TraceQueue::Options{desk_ids_[d], options_.bundle, options_.outstanding, suites}, totals_);
+  }
+}
+
+bool TraceReplay::run() {
+  make_queues();
   started_ = finished_ = ClientProxy::Clock::now();
-  std::size_t left = trace_.size();
-  ProgressLine progress("commands", left);
-  // Give up after as many timeouts in a row as there can be requests in flight: later requests would time out too.
-  const std::uint64_t max_unanswered = std::uint64_t{arguments_.outstanding} * desks_.size();
-  while (left > 0 && !was_interrupted() && unanswered_ < max_unanswered) {
-    for (std::size_t d = 0; d < desks_.size(); ++d) {
-      while (desks_[d]->outstanding() < arguments_.outstanding && send_bundle(*desks_[d], shares[d], left)) {
-      }
-    }
+  ProgressLine progress("commands", trace_.size());
+  while (!was_interrupted() && std::ranges::any_of(queues_, &TraceQueue::is_active)) {
+    for (std::size_t d = 0; d < desks_.size(); ++d) send_next(*desks_[d], queues_[d]);
     poll_clients(clients_);
     finished_ = ClientProxy::Clock::now();
-    progress.show(totals_.commands);
+    for (const std::function<void()>& take_answer : std::exchange(answers_, {})) take_answer();
+    progress.show(lines_before() + totals_.commands);
+  }
+  return std::ranges::all_of(queues_, &TraceQueue::is_complete);
+}
+
+void TraceReplay::send_next(ClusterClient& desk, TraceQueue& queue) {
+  if (queue.take_missed_deadline()) desk.forget_spent();  // so that it asks for the group's time again
+  while (std::optional<TraceQueue::Request> request = queue.take()) {
+    const ClientProxy::Done done = [this, &queue, number = request->number](RequestOutcome outcome) {
+      TraceQueue::Answer answer{std::move(outcome.results), outcome.number.value != 0, outcome.latency};
+      answers_.emplace_back([&queue, number, answer = std::move(answer)] { queue.on_answer(number, answer); });
+    };
+    if (request->has_calls)
+      desk.submit_calls(std::move(request->commands), ClientProxy::Clock::now(), options_.timeout, done);
+    else desk.submit(std::move(request->commands), options_.timeout, done);
   }
 }
 
 const LoadTotals& TraceReplay::settle() {
-  totals_.give_up(std::exchange(under_way_, 0));
+  for (TraceQueue& queue : queues_) queue.give_up();
   return totals_;
-}
-
-bool TraceReplay::send_bundle(ClusterClient& desk, Share& share, std::size_t& left) {
-  TraceQueue& queue = share.queue;
-  for (; !share.unqueued.empty() && queue.wants_more(arguments_.bundle); share.unqueued.pop_front()) {
-    const TraceEvent event = trace_.event(share.unqueued.front());
-    queue.push(event, has_classes_of_unknown_size_ ? booking::kMaxSuitesPerClass : capacities_.of(event.suite_class));
-  }
-
-  TraceQueue::Bundle bundle = queue.take(arguments_.bundle);
-  const std::size_t size = bundle.size();
-  if (size == 0) return false;
-  under_way_ += size;
-  std::vector<Bytes> commands;
-  commands.reserve(size);
-  for (TraceQueue::Entry& entry : bundle) commands.push_back(std::move(entry.command));
-  desk.submit(std::move(commands), timeout_,
-              [this, size, sent = std::move(bundle), &queue, &left](const RequestOutcome& outcome) {
-                if (outcome.number.value != 0) count(outcome, size);  // number 0 was never sent and does not count
-                under_way_ -= size;
-                unanswered_ = outcome.status ? 0 : unanswered_ + 1;
-                left -= size;
-                queue.done_with(sent);
-              });
-  return true;
 }
 
 }  // namespace breakwater
