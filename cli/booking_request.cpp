@@ -86,9 +86,10 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
   }
   const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
   if (!answer.final_at) return why + "; ask again";
-  return fmt::format("{}; it may have happened, or may still happen\n  from {} on, the answer is final; ask with: {} show {}",
-                     why, utc_text(answer.final_at->value), command_for(cluster.dir, "book --as " + shell_word(as)),
-                     show_flags_for(command));
+  return fmt::format(
+      "{}; it may have happened, or may still happen\n  from {} on, the answer is final; ask with: {} show {}", why,
+      utc_text(answer.final_at->value), command_for(cluster.dir, "book --as " + shell_word(as)),
+      show_flags_for(command));
 }
 
 Json answer_json(const Answer& answer, const std::string& client, const Clients& clients) {

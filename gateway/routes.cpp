@@ -123,8 +123,8 @@ HttpResponse page_response(std::string html) {
 
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
                                    const std::string* token) {
-  return [&server, routes = std::move(routes), names = std::move(names), token](
-             const HttpRequest& request, const HttpServer::Respond& respond) {
+  return [&server, routes = std::move(routes), names = std::move(names), token](const HttpRequest& request,
+                                                                                const HttpServer::Respond& respond) {
     if (const std::string name = name_in(request.host); may_be_dns_rebinding(request, server, names, token)) {
       return respond(
           problem(403, "foreign_host",

@@ -34,8 +34,9 @@ std::string token_from(const std::filesystem::path& file) {
   std::string token = or_throw(read_input(file, {"a token file", 1024, "name a file that holds only the token"}));
   token.erase(token.find_last_not_of(" \r\n") + 1);
   if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
-    throw UserError(file.string() + ": a token is one word of at least 16 characters; write one there, or remove the "
-                                    "file before the gateway starts");
+    throw UserError(file.string() +
+                    ": a token is one word of at least 16 characters; write one there, or remove the "
+                    "file before the gateway starts");
   if (const auto fault = secret_file_fault(file, "token"))
     throw UserError(fmt::format("{}: {}", file.string(), *fault));
   return token;

@@ -164,7 +164,7 @@ std::optional<std::string> problem_of(const StatusReport& report, const Diagnosi
       follows || role == ReplicaRole::primary || role == ReplicaRole::backup || role == ReplicaRole::leader;
   const bool is_isolated = report.silent_peers.size() > quorums.n - quorums.quorum;
   const bool is_stuck = report.cause == WaitCause::clock ||
-                                 (follows && (report.cause == WaitCause::leader || report.cause == WaitCause::members));
+                        (follows && (report.cause == WaitCause::leader || report.cause == WaitCause::members));
   if (has_active_role && !is_isolated && !is_stuck && !report.fetches_state() && !report.has_host_problem()) {
     const auto is_behind = [&](const Finding& f) { return f.cause == "behind" && f.replica == report.replica; };
     return std::ranges::any_of(diagnosis.findings, is_behind) ? std::optional("it has fallen behind the others")

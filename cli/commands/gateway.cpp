@@ -74,8 +74,7 @@ CommandResult site_result(std::string address, bool uses_tls, const gateway::Rou
 }
 
 int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
-               const gateway::RouteContext& site, Tokens& tokens,
-               gateway::BookingApi* booking_api = nullptr) {
+               const gateway::RouteContext& site, Tokens& tokens, gateway::BookingApi* booking_api = nullptr) {
   catch_interrupts();
   if (a.certificate) {
     server.use_tls(a.certificate->certificate());
@@ -199,8 +198,7 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   Tokens tokens;
   tokens.dashboard.keep_in_file(std::nullopt);  // a recording may be of a real group's log
   const gateway::Auth auth{tokens.gateway.text(), tokens.dashboard.text(), trusts_direct_calls(a, server)};
-  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, auth},
-                    tokens);
+  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, auth}, tokens);
 }
 
 }  // namespace

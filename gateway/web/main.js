@@ -175,9 +175,7 @@ for (const name of Object.keys(TABS)) {
     ({ ArrowLeft: tab.previousSibling, ArrowRight: tab.nextSibling })[key]?.focus(),
   );
 }
-addEventListener("hashchange", () =>
-  isRefused || inAddress("token") ? location.reload() : followLink(),
-);
+addEventListener("hashchange", () => (isRefused || inAddress("token") ? location.reload() : followLink()));
 addEventListener("resize", draw);
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
 

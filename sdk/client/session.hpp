@@ -27,8 +27,8 @@ class ClientSession {
   // before it was sent, its outcome has the number 0: it did not run.
   //
   // With `grace`, the commands must be whole calls. Each gets a deadline when the request leaves: `grace` after the end
-  // of the timeout, or after kLongestDeadline if that is sooner. It counts from the group's own time, so it is right even
-  // if this machine's clock is wrong, or agreed time is ahead.
+  // of the timeout, or after kLongestDeadline if that is sooner. It counts from the group's own time, so it is right
+  // even if this machine's clock is wrong, or agreed time is ahead.
   static constexpr std::chrono::seconds kLongestDeadline{45};
   void submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout, ClientProxy::Done done,
               std::optional<Clock::duration> grace = {});

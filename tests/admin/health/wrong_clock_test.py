@@ -126,6 +126,12 @@ class WrongClock(ApiTest):
         self.expect_unready("ahead of")
         self.book(410, "first", deadline)
 
+    def test_the_health_of_a_replica_names_its_wrong_clock(self):
+        self.cluster.launch()
+        self.cluster.kill(2)
+        self.cluster.begin_replica(2, env=self.clock(HOUR))
+        wait_until(lambda: "clock" in self.cluster.run("health", "--id", 2, expect=None).stdout, "it names the clock")
+
     def test_one_wrong_clock_stops_only_its_own_host(self):
         self.cluster.launch()
         for seconds, direction in ((-HOUR, "ahead of"), (HOUR, "behind")):
@@ -133,6 +139,8 @@ class WrongClock(ApiTest):
             self.expect_unready(direction)
             self.gateway.stop()
         self.assertIn("clock", self.cluster.run("load", "--seconds", 1, expect=3, env=self.clock(-HOUR)).stderr)
+        for seconds in -HOUR, HOUR:
+            self.cluster.reserve(f"at{seconds}", env=self.clock(seconds))
         self.cluster.run("load", "--rate", 10, "--seconds", 1)
         self.cluster.stop()
         self.assertNotIn("goes back", self.plan([self.cluster.export(0)], env=self.clock(-YEAR)))

@@ -69,7 +69,7 @@ class Live(BrowserTest):
         self.see("#evidence", "^Nobody is convicted")
         self.assertNotIn("fault set 1", str(self.events()))
 
-    def test_the_page_needs_its_token_and_keeps_it_in_its_links(self):
+    def test_the_page_needs_its_token_and_keeps_it_out_of_its_links(self):
         self.cluster.launch()
         self.cluster.reserve("order-4711")
         self.start_dashboard()
@@ -81,7 +81,9 @@ class Live(BrowserTest):
         self.browser.call("/url", {"url": self.dashboard})  # only the fragment changes
         self.see("#headline", "^All 4")
         self.see_in_tab("suites", "#suites .taken", "order-4711")
-        self.browser.open(self.browser.run("return document.getElementById('link').href"))
+        link = self.browser.run("return document.getElementById('link').href")
+        self.assertNotIn("token", link + self.browser.run("return location.href"))
+        self.browser.open(link)
         self.see("#when", "not live: as it was")
         self.browser.click("#pause")
         self.assertEqual(self.browser.run("return location.href"), self.dashboard)

@@ -97,9 +97,9 @@ class FirstMoves(BrowserTest):
         wait_until(lambda: self.cluster.replicas()[3]["slowed"] == [0, 1, 2], "the button has worked")
         self.browser.click("#link")
         self.see("#when", "not live")
-        self.assertIn(f"#token={self.token}&at=", self.browser.run("return location.href"))
+        self.assertRegex(self.browser.run("return location.href"), r"/#at=\d+$")
         self.browser.click("#pause")
-        self.assertEqual(self.browser.run("return location.href"), self.dashboard)
+        self.assertEqual(self.browser.run("return location.href"), self.url + "/#")
 
     def test_a_receipt_that_is_chosen_again_is_checked_again(self):
         self.cluster.launch()
