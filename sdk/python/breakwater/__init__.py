@@ -215,7 +215,7 @@ class Client:
         """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without
         `follow`, it ends at the present, which includes the caller's own writes. If no gateway knows the present, it
         raises Stale before the first event, and if it cannot get there, NotSent. Raises Refused with the reason
-        "history_gone" or "restored" if you must begin from a checkpoint.
+        "history_gone", "restored" or "diverged" if you must begin from a checkpoint.
         """
         end = None if follow else self._present_slot()
         deadline = time.monotonic() + self._gateways.timeout_s
