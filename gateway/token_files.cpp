@@ -31,12 +31,13 @@ std::expected<void, std::string> make_missing_token_file(const std::filesystem::
 
 std::string token_from(const std::filesystem::path& file) {
   constexpr std::size_t kMinBytes = 16;
-  std::string token = or_throw(read_input(file, {"a token file", 1024, "name a file that holds only the token"}));
+  std::string token =
+      or_throw(read_input(file, {"a token file", 1024, "write only the token to that file, with mode 600"}));
   token.erase(token.find_last_not_of(" \r\n") + 1);
   if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
     throw UserError(file.string() +
-                    ": a token is one word of at least 16 characters; write one there, or remove the "
-                    "file before the gateway starts");
+                    ": a token is one word of at least 16 ASCII characters; write one there, or remove the file before "
+                    "the gateway starts");
   if (const auto fault = secret_file_fault(file, "token"))
     throw UserError(fmt::format("{}: {}", file.string(), *fault));
   return token;

@@ -11,7 +11,7 @@
 #include "gateway/feed/embedded_learner.hpp"
 #include "gateway/feed/log_end.hpp"
 #include "gateway/feed/read_model.hpp"
-#include "gateway/feed/superseded_copies.hpp"
+#include "gateway/feed/shared_copies.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
@@ -23,6 +23,12 @@ struct ChangesArguments {
   bool follow = false, checkpoint = false, allows_stale = false;
 };
 
+// What one run remembers when it begins again with a new reader.
+struct RebuildState {
+  bool has_discarded_log = false;  // so the learner has kept the events that the database has
+  bool has_emptied = false;        // so the database is refilled from a snapshot if old events are gone
+};
+
 std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
                                           std::chrono::milliseconds timeout) {
   if (a.to.empty()) return std::nullopt;
@@ -32,14 +38,14 @@ std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const Chang
 class ChangeReader {
  public:
   ChangeReader(const GlobalOptions& options, const ClusterDir& cluster, const ChangesArguments& arguments,
-               feed::EventId after)
+               feed::EventId after, RebuildState& rebuild)
       : options_(options),
         a_(arguments),
+        rebuild_(rebuild),
         cluster_(cluster),
-        given_(after),
         model_(open_model(cluster, a_, options.timeout_or(30))),
-        learner_(cluster, {"changes", a_.as, a_.follow}) {
-    if (model_) given_ = model_->position().id;
+        given_(model_ ? model_->position().id : after),
+        learner_(cluster, {feed::kSharedCopy, a_.as, a_.follow, feed::choose_copy(followers_, given_.slot)}) {
     if (model_ && a_.checkpoint && given_.slot > 0)
       warn("--checkpoint counts only for an empty database; this one continues after slot {}", given_.slot);
   }
@@ -49,6 +55,7 @@ class ChangeReader {
     try {
       return read();
     } catch (const HistoryDiscarded&) {
+      rebuild_.has_discarded_log |= learner_.progress().ids != ids_;
       if (model_) return std::nullopt;
       return refuse("the group does not have the history of the earlier events");
     }
@@ -78,20 +85,31 @@ class ChangeReader {
             "see 'breakwater status'; after a restore, take the new cluster.toml"}});
     }
 
-    ids_ = learner_.progress().ids;  // nothing is printed yet, and a database's position has its mark
-    feed::remove_superseded_copies(cluster_.dir / "followers", journal_, ids_.first_slot);
+    // Nothing is printed yet, and a database's position has its mark, so changed ids do no harm.
+    rebuild_.has_discarded_log |= std::exchange(ids_, learner_.progress().ids) != learner_.progress().ids;
     const std::uint64_t end = learner_.progress().span.last;
     const bool is_beyond_end = !a_.allows_stale && given_.slot > end;
     if (!take_given_position() || feed::is_of_later_restore(given_, learner_.progress().group_slot))
       return refuse_given();
-    if (model_) {
-      if (is_beyond_end || !is_database_of_this_log()) rebuild_database();
-      return copy_events();
-    }
-    if (is_beyond_end)
+    if (model_) return fill_database(is_beyond_end);
+    if (is_beyond_end && at_.mark == feed::kNoMark)
       return fail(kRefused,
                   fmt::format("--after {}: this group's log ends with slot {}; check that position", a_.after, end));
-    return journal_.standing_of(at_) == Standing::other_history ? refuse(feed::kOfOtherHistory) : copy_events();
+    const bool is_of_this_log = !is_beyond_end && journal_.standing_of(at_) != Standing::other_history;
+    return is_of_this_log ? copy_events() : refuse(feed::kOfOtherHistory);
+  }
+
+  // A database of another history may be the only record of lost bookings. It is emptied only if the learner has them.
+  int fill_database(bool is_beyond_end) {
+    feed::remove_superseded_copies(followers_, journal_);
+    const bool is_contradicted = is_beyond_end || journal_.standing_of(at_) == Standing::other_history;
+    if (is_contradicted && !rebuild_.has_discarded_log && !ids_.was_discarded(given_.slot)) {
+      return fail(kRefused,
+                  "--to: this database holds a history that the group does not have, and may be the only record of "
+                  "lost bookings; keep it, and name an empty one");
+    }
+    if (is_contradicted || !give_mark()) rebuild_database();
+    return copy_events();
   }
 
   // Returns false if the id that the user gave cannot be of this log.
@@ -102,19 +120,28 @@ class ChangeReader {
   }
 
   int refuse_given() const {
-    const bool is_discarded = ids_.is_rebuilt(given_.slot) && given_.slot > ids_.first_slot;
-    return refuse(is_discarded ? feed::kOfOtherHistory : feed::kOfOtherGroup);
+    return refuse(ids_.was_discarded(given_.slot) ? feed::kOfOtherHistory : feed::kOfOtherGroup);
   }
 
   static int refuse(std::string_view why) {
     return fail(kRefused, fmt::format("{}; begin again with --checkpoint", why));
   }
 
-  // A database that lacks a mark gets one, if its rows fit. If its next events are gone, copy_events() says so.
-  bool is_database_of_this_log() {
+  int refuse_gone(const feed::Journal::Span& own) const {
+    if (at_.id.slot > 0 && at_.id.slot < own.pruned_to && !feed::copies_with_slot(followers_, at_.id.slot).empty()) {
+      return fail(kRefused,
+                  "only the copy of the log that another run of `changes` uses has the next events; stop that "
+                  "run until this one has caught up");
+    }
+    return fail(kRefused, fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
+                                      own.pruned_to, model_ ? " and an empty database" : ""));
+  }
+
+  // A database that lacks a mark gets one. Returns false if its rows do not show that it is of this log. If its next
+  // events are gone, copy_events() says so.
+  bool give_mark() {
     const feed::Journal::Span span = learner_.progress().span;
-    if (at_.mark != feed::kNoMark) return journal_.standing_of(at_) != Standing::other_history;
-    if (at_.id.slot == 0 || at_.id.slot > span.last || span.has_lost(at_.id)) return true;
+    if (at_.mark != feed::kNoMark || at_.id.slot == 0 || at_.id.slot > span.last || span.has_lost(at_.id)) return true;
     if (!model_->agrees_with(journal_)) return false;
     take([](const auto&) {}, {at_.id, journal_.mark_at(at_.id.slot)});
     return true;
@@ -123,7 +150,7 @@ class ChangeReader {
   void rebuild_database() {
     model_->reset();
     at_ = model_->position();
-    is_rebuilding_ = true;
+    rebuild_.has_emptied = true;
     warn("the database may hold a history that the group does not have; its tables are rebuilt");
   }
 
@@ -140,17 +167,13 @@ class ChangeReader {
       expect_same_history();
       const bool has_more = at_.id < feed::EventId{now.span.last};
       const bool is_database_empty = model_ && at_.id.slot == 0;
-      if (has_more && is_database_empty && (a_.checkpoint || (is_rebuilding_ && now.span.has_lost(at_.id)))) {
+      if (has_more && is_database_empty && (a_.checkpoint || (rebuild_.has_emptied && now.span.has_lost(at_.id)))) {
         take_checkpoint();
         continue;
       }
       const Standing standing = has_more ? take_page() : Standing::known;
       if (standing == Standing::other_history) throw HistoryDiscarded();
-      if (standing == Standing::gone) {
-        return fail(kRefused,
-                    fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
-                                now.span.pruned_to, model_ ? " and an empty database" : ""));
-      }
+      if (standing == Standing::gone) return refuse_gone(now.span);
       if (!a_.follow && at_.id.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
@@ -173,8 +196,12 @@ class ChangeReader {
   static Gap interrupted() { return {"interrupted", "interrupted before the end of the log", "run the command again"}; }
 
   Gap unconfirmed_end() const {
-    return {"stale", "no quorum has confirmed where the log ends, so accepted bookings may be missing",
-            "find the cause with " + command_for(cluster_.dir, "doctor"), kAllowStale, a_.allows_stale};
+    const bool is_unchecked = given_.slot > learner_.progress().span.last;
+    return {
+        "stale",
+        fmt::format("no quorum has confirmed where the log ends, so accepted bookings may be missing{}",
+                    is_unchecked ? "; the position lies beyond the last slot, so it may be of another history" : ""),
+        "find the cause with " + command_for(cluster_.dir, "doctor"), kAllowStale, a_.allows_stale};
   }
 
   // Says how far the database has come, if there is one. Returns the exit code.
@@ -243,7 +270,8 @@ class ChangeReader {
   // While the learner fetches a long log, a database takes the slots that it has verified so far.
   bool copies_meanwhile(const feed::EmbeddedLearner::Progress& now) const {
     constexpr std::uint64_t kLeadSlots = 100;  // with fewer, the transactions would be small
-    const bool is_position_safe = at_.id.slot == 0 ? !a_.checkpoint : at_.mark != feed::kNoMark;
+    const bool is_position_safe =
+        at_.id.slot == 0 ? !a_.checkpoint && !rebuild_.has_emptied : at_.mark != feed::kNoMark;
     return model_ && is_position_safe && now.is_connected && now.group_slot > now.span.last &&
            now.span.last > at_.id.slot + kLeadSlots && !now.span.has_lost(at_.id);
   }
@@ -262,8 +290,9 @@ class ChangeReader {
     };
     take(lines, {{state->end.slot}, state->mark});
     if (model_) return;
-    printer_.print_encoded(feed::heartbeat_json(state->end, true),
-                           [&] { return Lines("that was the state at slot {}", state->end.slot); });
+    printer_.print_encoded(feed::heartbeat_json(state->end, true), [&] {
+      return Lines("that was the state at slot {}; go on with --after {}", state->end.slot, state->end.text());
+    });
     printer_.flush();
   }
 
@@ -331,14 +360,15 @@ class ChangeReader {
   const GlobalOptions& options_;
   const Printer printer_ = options_.printer();
   const ChangesArguments& a_;
+  RebuildState& rebuild_;
   const ClusterDir cluster_;
+  const std::filesystem::path followers_ = cluster_.dir / "followers";
   FileStamp checked_file_;
-  feed::EventId given_;         // by --after, or by the database at the start
-  feed::Position at_;           // the last event that was copied
-  bool is_rebuilding_ = false;  // it has emptied the database, and refills it from a snapshot if old events are gone
+  feed::Position at_;  // the last event that was copied
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_, next_refresh_;
   std::optional<feed::ReadModel> model_;
+  const feed::EventId given_;  // by --after, or by the database at the start
   feed::EmbeddedLearner learner_;
   feed::EventIds ids_ = learner_.progress().ids;
   feed::Journal journal_{learner_.journal_file()};
@@ -370,9 +400,10 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
     if (!position) throw user_error("--after {}: give a slot such as 12, or the id of an event", a->after);
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
 
+    RebuildState rebuild;
     const auto read = [&] {
       for (;;) {
-        ChangeReader reader(options, open_cluster(options.cluster()), *a, *position);
+        ChangeReader reader(options, open_cluster(options.cluster()), *a, *position, rebuild);
         try {
           if (const std::optional<int> code = reader.run()) return *code;
         } catch (UserError& error) {

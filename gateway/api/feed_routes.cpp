@@ -135,9 +135,8 @@ struct ChangesQuery {
 std::optional<HttpResponse> refusal_of(Feed& feed, feed::EventId after) {
   const feed::LearnerProgress& progress = feed.read_replica.progress();
   if (progress.ids.position_of(after) && !feed::is_of_later_restore(after, progress.group_slot)) return std::nullopt;
-  return progress.ids.is_rebuilt(after.slot) && after.slot > progress.ids.first_slot
-             ? gone(feed, "diverged", feed::kOfOtherHistory)
-             : gone(feed, "restored", feed::kOfOtherGroup);
+  return progress.ids.was_discarded(after.slot) ? gone(feed, "diverged", feed::kOfOtherHistory)
+                                                : gone(feed, "restored", feed::kOfOtherGroup);
 }
 
 // The caller guarantees that the journal has reached the query's slot.

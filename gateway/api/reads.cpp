@@ -57,7 +57,7 @@ class VoyageListCache {
   static HttpResponse one(const std::string& name, bool names_bookings, const booking::BookingMachine& machine,
                           std::uint64_t slot) {
     const booking::Result shown =
-        booking::show_all_pages({name, {}, {}}, [&](const booking::Show& page) { return machine.show(page); }).value();
+        booking::join_pages({name, {}, {}}, [&](const booking::Show& page) { return machine.show(page); }).value();
     const auto* const suites = std::get_if<booking::VoyageView>(&shown.view);
     if (suites == nullptr) return not_found_response(shown.reason, slot);
     return object_response(voyage_json(*machine.inventory().find_voyage(name), suites, names_bookings), slot);

@@ -49,7 +49,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         client_name_(choose_client(cluster, options.client)),
         cluster_(std::move(cluster)),
         published_(published),
-        files_(cluster_, options.purpose, store_identity(cluster_.config, kSelf)) {
+        files_(cluster_, options.purpose, options.preferred_dir, store_identity(cluster_.config, kSelf)) {
     bookings().listen([this](booking::Event event) { events_.add(bookings().now(), std::move(event)); });
     publish();
   }

@@ -21,6 +21,7 @@ class EmbeddedLearner {
     std::string client;   // a reader or an operator; empty: any whose key is in the cluster directory
     // If set, it reports outages, and sends a command when a hold's time is up, because only a command ends a hold.
     bool keeps_running = false;
+    std::filesystem::path preferred_dir = {};  // it uses this directory if no other process does
   };
   // It forks, so create it before any other thread. Throws UserError.
   EmbeddedLearner(ClusterDir cluster, const Options& options);

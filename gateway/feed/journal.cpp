@@ -207,11 +207,9 @@ std::optional<std::string> Journal::json_at(EventId id) {
 }
 
 // An event's line has the time of its slot, so it too tells histories apart.
-bool Journal::supersedes(Journal& other, std::uint64_t first_slot) {
+bool Journal::supersedes(Journal& other) {
   const EventId newest = other.head().newest;
-  if (newest == kNoEvent) return true;
-  if (newest.slot <= span().pruned_to) return newest.slot > first_slot;
-  return json_at(newest) == other.json_at(newest);
+  return newest == kNoEvent || (newest.slot > span().pruned_to && json_at(newest) == other.json_at(newest));
 }
 
 std::optional<Journal::Page> Journal::read(const Position& after, std::size_t bytes, bool whole_slots) {

@@ -46,8 +46,8 @@ class Journal {
     other_history,  // its slot has another mark here
   };
   Standing standing_of(const Position& position);
-  // Whether `other` has nothing that this journal lacks, apart from events that this one has pruned by their age.
-  bool supersedes(Journal& other, std::uint64_t first_slot);
+  // Whether `other` has nothing that this journal lacks.
+  bool supersedes(Journal& other);
 
   struct Page {
     Standing standing = Standing::known;  // of the position; the other members count only if it is `known`

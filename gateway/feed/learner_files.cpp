@@ -50,7 +50,10 @@ bool forget_lost_slots(Store& store) {
 }
 }  // namespace
 
-LearnerFiles::LearnerFiles(const ClusterDir& cluster, const std::string& purpose, const StoreIdentity& identity) {
+LearnerFiles::LearnerFiles(const ClusterDir& cluster, const std::string& purpose, std::filesystem::path preferred_dir,
+                           const StoreIdentity& identity)
+    : dir_(std::move(preferred_dir)) {
+  if (!dir_.empty()) lock_.emplace(dir_ / "lock");
   lock_dir(cluster.dir / "followers", purpose);
   make_copies_private(dir_.parent_path());
 

@@ -14,8 +14,10 @@ namespace breakwater::feed {
 // learner's thread, except that any thread may call journal_file().
 class LearnerFiles {
  public:
-  // Locks followers/PURPOSE-N, with the first N that is free. It forks, to check the store in a child process.
-  LearnerFiles(const ClusterDir& cluster, const std::string& purpose, const StoreIdentity& identity);
+  // Locks `preferred_dir` if that is given and free, or else followers/PURPOSE-N, with the first N that is free. It
+  // forks, to check the store in a child process.
+  LearnerFiles(const ClusterDir& cluster, const std::string& purpose, std::filesystem::path preferred_dir,
+               const StoreIdentity& identity);
 
   const std::filesystem::path& dir() const { return dir_; }
   std::filesystem::path journal_file() const { return dir_ / "events.sqlite"; }

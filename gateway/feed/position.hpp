@@ -51,6 +51,8 @@ struct EventIds {
   std::uint64_t discarded_to = 0, first_rebuilt_index = 0;
 
   bool is_rebuilt(std::uint64_t slot) const { return slot > 0 && slot <= discarded_to; }
+  // Whether position_of() refuses an id of this slot because of a discarded log. Otherwise it is of another group.
+  bool was_discarded(std::uint64_t slot) const { return is_rebuilt(slot) && slot > first_slot; }
   std::uint64_t first_index_of(std::uint64_t slot) const {
     return is_rebuilt(slot) ? first_rebuilt_index : first_index;
   }

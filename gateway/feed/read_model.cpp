@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <iostream>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -58,7 +59,7 @@ void ReadModel::refresh() {
 }
 
 // The newest row of `bookings` has the slot and the agreed time of its event, and no other history has both. The later
-// events can only be about voyages, of which the tables keep no time.
+// events can only be about voyages, of which the tables keep no time, so both sides must have the same ones.
 bool ReadModel::agrees_with(Journal& journal) {
   bool agrees = false;
   with_retries([&] {
@@ -71,21 +72,30 @@ bool ReadModel::agrees_with(Journal& journal) {
                      return false;
                    });
 
+    constexpr std::size_t kPageBytes = std::size_t{256} << 10;
+    const bool has_whole_log = journal.span().pruned_to == 0;
+    std::set<std::string> voyages;
     bool has_newest = slot == 0;
     agrees = true;
-    for (Position at{{slot - std::min<std::uint64_t>(slot, 1)}}; agrees && at.id < position_.id;) {
-      const std::optional<Journal::Page> page = journal.read(at, 1, true);
+    for (Position at{{has_whole_log || slot == 0 ? 0 : slot - 1}}; agrees && at.id < position_.id;) {
+      const std::optional<Journal::Page> page = journal.read(at, kPageBytes, true);
       agrees = page && page->standing == Journal::Standing::known;
       if (!agrees) break;
       at = page->end;
       for (const Journal::Line& line : page->lines) {
         if (line.id.slot > position_.id.slot) break;
         const TableEvent event = parse_table_event(line.json);
+        if (!event.booking && event.voyage) voyages.insert(*event.voyage);
         if (line.id.slot == slot) has_newest = event.time == time;
-        else agrees &= !event.booking && database_->has_rows("SELECT 1 FROM voyages WHERE voyage = $1", {event.voyage});
+        if (line.id.slot <= slot) continue;
+        agrees &= !event.booking && database_->has_rows("SELECT 1 FROM voyages WHERE voyage = $1", {event.voyage});
       }
     }
     agrees &= has_newest;
+    if (!agrees || !has_whole_log) return;
+    database_->run("SELECT voyage FROM voyages", {}, [&](std::span<const std::string_view> row) {
+      return agrees = voyages.contains(std::string(row[0]));
+    });
   });
   return agrees;
 }

@@ -44,7 +44,7 @@ class ReadModel {
   const std::optional<std::chrono::milliseconds> timeout_;
   std::unique_ptr<Database> database_;  // null during an outage
   bool has_connected_ = false;
-  std::string name_;  // the column of that name: eight characters, and then the position with its mark, if it has one
+  std::string name_;  // that column: "ID" or "ID SLOT MARK", where only older releases read the ID
   Position position_;
 };
 

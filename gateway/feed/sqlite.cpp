@@ -75,11 +75,14 @@ class Sqlite final : public Database {
   std::string options_for_updates() const override { return "WITHOUT ROWID"; }  // one tree holds the key and the row
   void lock_schema() override {}                                                // a writer locks the whole file
 
-  // The write-ahead log appears with the first transaction, and stays while a connection is open.
+  // The write-ahead log appears with the first transaction, and stays while a connection is open. If somebody has
+  // emptied the file or the log's index, a new connection would wait for the old ones, so that too counts.
   bool is_gone() override {
     const std::uint64_t file = stamp_of(file_).inode, log = stamp_of(file_ + "-wal").inode;
     if (log_inode_ == 0) log_inode_ = log;
-    return file != inode_ || log != log_inode_;
+    std::error_code missing;
+    const auto is_emptied = [&](const char* end) { return std::filesystem::file_size(file_ + end, missing) == 0; };
+    return file != inode_ || log != log_inode_ || (indexed_file_ != nullptr && (is_emptied("") || is_emptied("-shm")));
   }
 
  private:

@@ -87,6 +87,11 @@ class AnotherHistory(ApiTest):
         wait_until(lambda: '"lost"' in printer.stdout.readline(), "it prints the booking")
         self.cluster.run("changes", "--to", f"sqlite:{tables}")
         writers = [self.cluster.begin("changes", "--follow", "--to", f"sqlite:{tables}") for _ in range(2)]
+        last_copy = self.cluster.dir / "followers/changes-3"
+        wait_until(
+            lambda: any(b'"lost"' in file.read_bytes() for file in last_copy.glob("events.*")),
+            "both writers have the booking",
+        )
         for reader in self.gateway.process, printer:
             os.kill(reader.pid, signal.SIGSTOP)
         self.roll_back()
@@ -133,14 +138,12 @@ class AnotherHistory(ApiTest):
         self.start_gateway()
         self.wait_for(200, "lost-2")
         positions = self.events()[-1]["id"], self.position()
-        shorter, longer = self.cluster.tmp / "shorter", self.cluster.tmp / "longer"
-        for tables in shorter, longer:
-            self.cluster.run("changes", "--to", f"sqlite:{tables}")
+        tables, empty = self.cluster.tmp / "tables", self.cluster.tmp / "empty"
+        self.cluster.run("changes", "--to", f"sqlite:{tables}")
         self.go_back_whole()
 
         self.assertEqual(self.call(410, "GET", f"/v1/changes?after={positions[0]}"), "diverged")
-        self.assertIn("its tables are rebuilt", self.cluster.run("changes", "--to", f"sqlite:{shorter}").stderr)
-        self.assertEqual(self.rows(shorter), set())
+        self.assertIn("name an empty one", self.cluster.run("changes", "--to", f"sqlite:{tables}", expect=1).stderr)
         self.cluster.run("changes", "--follow", "--after", positions[0], expect=1)
 
         sold = {self.cluster.reserve(f"new-{number}") and f"new-{number}" for number in range(9)}
@@ -149,9 +152,9 @@ class AnotherHistory(ApiTest):
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={after}"), "diverged")
             refused = self.cluster.run("changes", "--after", after, expect=1)
             self.assertEqual((refused.stdout, "--checkpoint" in refused.stderr), ("", True))
-        for tables in shorter, longer:
-            self.cluster.run("changes", "--to", f"sqlite:{tables}")
-            self.assertEqual(self.rows(tables), sold)
+        self.cluster.run("changes", "--to", f"sqlite:{tables}", expect=1)
+        self.cluster.run("changes", "--to", f"sqlite:{empty}")
+        self.assertEqual(("lost" in self.rows(tables), self.rows(empty)), (True, sold))
         self.assertEqual([copy.name for copy in self.cluster.dir.glob("followers/[cd]*")], ["changes-1"])
 
     def as_of_release_4_0(self, tables):
@@ -163,6 +166,7 @@ class AnotherHistory(ApiTest):
         ):
             with contextlib.closing(sqlite3.connect(file, isolation_level=None)) as database:
                 database.execute(statement)
+        shutil.copytree(followers / "changes-1", followers / "database-3031-1")
         (followers / "changes-1").rename(followers / "database-3030-1")
 
     def test_databases_and_ids_without_a_mark_go_on_in_their_own_history(self):

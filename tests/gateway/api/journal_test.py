@@ -101,6 +101,18 @@ class Journal(ApiTest):
                 [event["booking"] for event in self.events() if event["type"] == "reserved"], ["1", "2", "3", "4", "5"]
             )
 
+    def test_a_file_that_is_emptied_is_filled_again(self):
+        self.cluster.launch()
+        self.start_gateway()
+        for number, name in enumerate(("events.sqlite", "events.sqlite-shm")):
+            self.put(201, number)
+            self.read(200, "/v1/voyages")
+            events = self.events()
+            (self.cluster.dir / "followers/gateway-1" / name).write_bytes(b"")
+            wait_until(lambda: "is filled again" in self.gateway.process.stderr.readline(), "the gateway notices")
+            wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "the gateway is ready")
+            self.assertEqual(self.events(), events)
+
     def test_a_journal_that_goes_back_is_filled_again(self):
         self.cluster.launch()
         self.start_gateway()
