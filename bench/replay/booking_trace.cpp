@@ -31,8 +31,7 @@ class Trace::Reader {
   Reader(Trace& trace, CsvReader& file, const ColumnHeadings& headings)
       : trace_(trace), file_(file), columns_(find_trace_columns(file, headings)) {}
 
-  // Returns a sum over the cells that the replay does not use.
-  std::uint64_t read_all() {
+  void read_all() {
     trace_.has_stays_ = columns_.arrival.has_value();
     expect_no_booking_in_title();
     ProgressLine progress("lines read", std::nullopt);
@@ -44,12 +43,12 @@ class Trace::Reader {
       progress.show(record_.line, percent ? fmt::format("{} % of the file", *percent) : "");
     }
 
+    expect_cancellations();
     trace_.days_ = dates_.settle();
     for (Row& row : trace_.rows_) row.time += trace_.days_[row.day].time_since_epoch();
     if (trace_.has_stays_) count_nights();
     trace_.voyages_ = std::move(voyages_).names();
     trace_.classes_ = std::move(classes_).names();
-    return other_cells_;
   }
 
  private:
@@ -63,10 +62,7 @@ class Trace::Reader {
   // A spreadsheet may have sorted the header in among the bookings.
   void expect_no_booking_in_title() const {
     for (const CsvRecord& above : file_.title()) {
-      const auto has_date = [&](std::size_t column) {
-        const auto date = split_time(above.cell(column));
-        return date && read_day(date->day);
-      };
+      const auto has_date = [&](std::size_t column) { return is_date(above.cell(column)); };
       const bool is_booking = trace_.has_stays_ ? has_date(*columns_.arrival)
                                                 : std::ranges::contains(kActions, folded(above.cell(*columns_.action)));
       if (above.width() < columns_.needed_cells || !has_date(*columns_.date) || !is_booking) continue;
@@ -86,13 +82,30 @@ class Trace::Reader {
     return std::ranges::contains(kWords, folded(first.substr(0, first.find(':'))));
   }
 
-  void expect_not_cancelled() const {
-    const std::optional<std::size_t> column = cancelled_.find(record_);
+  // An export of events may give each line the booking's final state. That is right if another line cancels it.
+  void note_if_cancelled(const Row& row) {
+    const std::optional<std::size_t> column = row.action == Action::reserve ? cancelled_.find(record_) : std::nullopt;
     if (!column) return;
+    called_cancelled_.emplace_back(trace_.size(), *column);
+    if (!trace_.has_stays_) return;
     throw mistake(
-        fmt::format("the column {} says {}, so this stay was cancelled, but each stay would take a suite; "
+        fmt::format("the column {} says {}, so this stay did not take place, but each stay would take a suite; "
                     "remove such lines, or remove that column to book them all",
                     cell_in_words(columns_.header.cells[*column]), cell_in_words(record_.cell(*column))));
+  }
+
+  void expect_cancellations() const {
+    std::unordered_set<std::string_view> cancelled;
+    for (const Row& row : trace_.rows_) {
+      if (!called_cancelled_.empty() && row.action == Action::cancel) cancelled.insert(trace_.id_in(row));
+    }
+    for (const auto& [index, column] : called_cancelled_) {
+      const Row& row = trace_.rows_[index];
+      if (cancelled.contains(trace_.id_in(row))) continue;
+      throw file_.error_at(row.line, fmt::format("the column {} says that this booking was cancelled, but no line "
+                                                 "cancels it; add that line, or remove this one",
+                                                 cell_in_words(columns_.header.cells[column])));
+    }
   }
 
   // An export may leave out the empty cells at the end of each line. So only a line that is shorter than all before it
@@ -108,24 +121,28 @@ class Trace::Reader {
     fewest_cells_ = std::min(fewest_cells_, cells);
   }
 
-  // Two files that differ only in their guests are different files. Cells with digits do not count, because a
-  // spreadsheet changes the spelling of dates and amounts.
-  void add_other_cells() {
+  // Two files that differ only in their guests are different files. A spreadsheet changes the spelling of numbers and
+  // dates, so a number counts by its value. A date does not count, because its value may be ambiguous.
+  std::uint32_t sum_of_other_cells() const {
+    std::uint64_t sum = 0;
     for (const std::size_t column : columns_.others) {
       const std::string_view cell = record_.cell(column);
-      if (cell.empty() || cell.find_first_of("0123456789") != std::string_view::npos) continue;
+      const bool has_digit = cell.find_first_of("0123456789") != std::string_view::npos;
+      if (has_digit && is_date(cell)) continue;
+      const std::optional<double> number = has_digit ? decimal_number(cell) : std::nullopt;
       std::string key;
-      for (const char c : cell) {
+      for (const char c : number ? fmt::to_string(*number) : std::string(cell)) {
         const auto byte = static_cast<unsigned char>(c);
-        if (std::isalpha(byte) != 0 || byte > '~') key += static_cast<char>(std::tolower(byte));
+        if (std::isalnum(byte) != 0 || byte > '~') key += static_cast<char>(std::tolower(byte));
       }
-      if (!key.empty()) other_cells_ += short_hash(ShortHashKey{}, as_bytes(key));
+      if (key == "wahr" || key == "falsch") key = key == "wahr" ? "true" : "false";
+      if (!key.empty()) sum += short_hash(ShortHashKey{}, as_bytes(key));
     }
+    return static_cast<std::uint32_t>(sum);
   }
 
   Row read_row() {
     expect_not_cut();
-    add_other_cells();
     if (record_.width() > columns_.header.cells.size() || record_.cells.size() < columns_.needed_cells) {
       throw mistake(fmt::format("this line has {}, but the header has {}; correct or remove it",
                                 plural(record_.cells.size(), "field"), columns_.header.cells.size()));
@@ -134,10 +151,12 @@ class Trace::Reader {
         dates_.add_moment(record_.cells[*columns_.date], trace_.has_stays_ ? "booked" : "date", record_.line);
     Row row{};
     row.time = time;
+    row.other_cells = sum_of_other_cells();
     row.day = day;
     row.line = static_cast<std::uint32_t>(record_.line);
     if (trace_.has_stays_) read_stay(row);
     else read_event(row);
+    note_if_cancelled(row);
     row.suite_class = read_name(classes_, *columns_.suite_class, "class", kMaxClassBytes);
     return row;
   }
@@ -178,20 +197,27 @@ class Trace::Reader {
   std::string_view second_length() const { return columns_.second_length ? record_.cell(*columns_.second_length) : ""; }
 
   void read_stay(Row& row) {
-    expect_not_cancelled();
     row.id = static_cast<std::uint32_t>(trace_.size() + 1);
     row.arrival = dates_.add_day(record_.cells[*columns_.arrival], "arrival", record_.line);
     row.departure = kNoDeparture;
     if (columns_.departure) {
       row.departure = dates_.add_day(record_.cells[*columns_.departure], "departure", record_.line);
-      const double also = decimal_number(second_length()).value_or(0);
-      if (also >= 1 && std::trunc(also) >= also) set_nights(row, also);
+      if (counts_as_length(decimal_number(second_length()).has_value())) read_nights(row, second_length());
       return;
     }
 
-    if (const auto date = split_time(second_length()); date && read_day(date->day))
+    if (counts_as_length(is_date(second_length())))
       row.departure = dates_.add_day(second_length(), "departure", record_.line);
-    const std::string& cell = record_.cells[*columns_.nights];
+    read_nights(row, record_.cells[*columns_.nights]);
+  }
+
+  // A column "departure" may also name a port. Once a line has a length there, each cell must be one, or empty.
+  bool counts_as_length(bool is_readable) {
+    has_seen_second_length_ |= is_readable;
+    return has_seen_second_length_ && !second_length().empty();
+  }
+
+  void read_nights(Row& row, std::string_view cell) {
     const double nights = decimal_number(cell).value_or(0);
     if (nights < 1 || std::trunc(nights) < nights) {
       throw mistake(fmt::format("nights must be a whole number from 1 to {}, but is {}", booking::kMaxVoyagesPerBooking,
@@ -238,9 +264,10 @@ class Trace::Reader {
   Trace& trace_;
   CsvReader& file_;
   const TraceColumns columns_;
-  const CancelledStays cancelled_{columns_.header};
+  const CancelledStays cancelled_{columns_.header, columns_.others};
+  std::vector<std::pair<std::size_t, std::size_t>> called_cancelled_;  // rows, and the column that says so
   std::size_t fewest_cells_ = columns_.header.width();
-  std::uint64_t other_cells_ = 0;
+  bool has_seen_second_length_ = false;
   CsvRecord record_;
   DateTable dates_{file_};
   NameTable voyages_{file_, "voyage"}, classes_{file_, "class"};
@@ -248,13 +275,11 @@ class Trace::Reader {
 };
 
 Trace::Trace(CsvReader file, const TraceOptions& options) : id_prefix_(options.id_prefix.value_or("")) {
-  const std::uint64_t other_cells = Reader(*this, file, options.headings).read_all();
+  Reader(*this, file, options.headings).read_all();
   sort_by_time(file.name());
   number_changed_bookings();
-
-  const Digest lines = digest_of_lines(other_cells);
-  name_ = to_hex(hash("trace name", lines.view(), as_bytes(id_prefix_)).view().first(8));
-  if (has_stays_ && !options.id_prefix) id_prefix_ = default_stay_prefix(lines);
+  take_digests();
+  if (has_stays_ && !options.id_prefix) id_prefix_ = fmt::format("stay-{}-", order_);
 }
 
 void Trace::number_changed_bookings() {
@@ -274,30 +299,22 @@ std::optional<std::uint32_t> Trace::changed_booking(std::size_t index) const {
   return number == 0 ? std::nullopt : std::optional(number);
 }
 
-Digest Trace::digest_of_lines(std::uint64_t other_cells) const {
-  constexpr std::size_t kRowsPerPiece = 2048;
-  Digest digest = hash("trace start", Writer().u64(other_cells).bytes());
-  for (const auto rows : rows_ | std::views::chunk(kRowsPerPiece)) {
-    Writer piece;
-    for (const Row& row : rows) {
-      piece.u64(row.time.count()).u8(std::to_underlying(row.action)).blob(as_bytes(classes_[row.suite_class]));
-      if (has_stays_) {
-        piece.u64(days_[row.arrival].time_since_epoch().count()).u8(row.nights);
-      } else {
-        piece.blob(as_bytes(voyages_[row.voyage]));
-        piece.blob(as_bytes(id_in(row)));
-      }
-    }
-    digest = hash("trace", digest.view(), piece.bytes());
+// The name is a sum over the lines, and the order a chain.
+void Trace::take_digests() {
+  std::uint64_t sum = 0, chain = 0;
+  for (const Row& row : rows_) {
+    Writer line;
+    line.u64(row.time.count())
+        .u8(std::to_underlying(row.action))
+        .u32(row.other_cells)
+        .blob(as_bytes(classes_[row.suite_class]));
+    if (has_stays_) line.u64(days_[row.arrival].time_since_epoch().count()).u8(row.nights);
+    else line.blob(as_bytes(voyages_[row.voyage])).blob(as_bytes(id_in(row)));
+    sum += short_hash(ShortHashKey{}, line.bytes());
+    chain = short_hash(ShortHashKey{}, line.u64(chain).u32(has_stays_ ? row.id : 0).bytes());
   }
-  return digest;
-}
-
-// The same lines in another order give their numbers to other stays, and so need another prefix.
-std::string Trace::default_stay_prefix(const Digest& lines) const {
-  Writer numbers;
-  for (const Row& row : rows_) numbers.u32(row.id);
-  return fmt::format("stay-{}-", to_hex(hash("stay ids", lines.view(), numbers.bytes()).view().first(5)));
+  name_ = to_hex(hash("trace name", Writer().u64(sum).bytes(), as_bytes(id_prefix_)).view().first(8));
+  order_ = fmt::format("{:010x}", chain >> 24);
 }
 
 // A file whose dates ascend is taken as its author wrote it, so a doubt about its ties is only a warning. If we have

@@ -31,15 +31,18 @@ struct TraceOptions {
 };
 
 // The lines of a trace, in the order of their dates. Lines of one date keep the file's order, which is reversed if the
-// dates only ever descend. A line takes 44 bytes and its id, because its command is made only when it is asked for.
+// dates only ever descend. A line takes 52 bytes and its id, because its command is made only when it is asked for.
 class Trace {
  public:
   // Shows its progress on stderr. Throws UserError that names the file, the line and what is wrong with it.
   Trace(CsvReader file, const TraceOptions& options);
 
   std::size_t size() const { return rows_.size(); }
-  // A digest in hex of the lines and the prefix. It does not depend on how the file spells or separates its cells.
+  // A digest in hex of the lines and the prefix. It does not depend on how the file spells or separates its cells, or
+  // on the order of its lines.
   const std::string& name() const { return name_; }
+  // A digest in hex that also depends on the order in which the lines are sent, and on the stays' numbers.
+  const std::string& order() const { return order_; }
   const std::string& id_prefix() const { return id_prefix_; }
 
   TraceEvent event(std::size_t index, const booking::Guard& guard = {}) const;
@@ -49,7 +52,7 @@ class Trace {
   // A number for the line's booking, if any line confirms or cancels that.
   std::optional<std::uint32_t> changed_booking(std::size_t index) const;
   // Whether two events name the same voyage and class.
-  bool have_same_class(std::size_t a, std::size_t b) const {
+  bool have_same_place(std::size_t a, std::size_t b) const {
     return rows_[a].voyage == rows_[b].voyage && rows_[a].suite_class == rows_[b].suite_class;
   }
 
@@ -70,6 +73,7 @@ class Trace {
     std::uint32_t voyage;                   // an index into `voyages_`; a stay has none
     std::uint32_t id;                       // where it begins in `ids_`; for a stay, its number
     std::uint32_t day, arrival, departure;  // indexes into `days_`
+    std::uint32_t other_cells;              // a digest of those that the replay does not use
     std::uint8_t id_bytes, nights;
     Action action;
   };
@@ -78,10 +82,9 @@ class Trace {
   void sort_by_time(const std::string& file);
   std::string find_doubt_about_order(const std::string& file) const;
   void number_changed_bookings();
-  Digest digest_of_lines(std::uint64_t other_cells) const;
-  std::string default_stay_prefix(const Digest& lines) const;
+  void take_digests();
 
-  std::string name_, id_prefix_;
+  std::string name_, order_, id_prefix_;
   bool has_stays_ = false;
   std::deque<Row> rows_;
   std::deque<std::string> voyages_, classes_;

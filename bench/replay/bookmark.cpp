@@ -2,15 +2,16 @@
 
 #include <fmt/format.h>
 
-#include "core/text/whole_number.hpp"
+#include <sstream>
+
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater {
 
 namespace {
 
-constexpr std::string_view kLookAlike = " and a look-alike";
-// A claim skips this many tokens, so that no call of an earlier run can act any more.
+// A claim skips this many tokens, so that no call of an earlier run can act any more. That run may have gone on for
+// two more windows of calls since the bookmark was read.
 constexpr std::size_t kTokensSkipped = 3 * Bookmark::kMaxOpenCalls;
 
 // Returns nothing for a refusal.
@@ -21,15 +22,17 @@ std::optional<booking::JobView> job_in(const Bytes& bytes) {
 }
 
 UserError cannot_go_on(std::string_view why) {
-  return UserError(fmt::format("this file was replayed here before, but {}; to book it again, give --id-prefix", why));
+  return UserError(
+      fmt::format("this file was replayed here before, but {}; to book it again, give a new --id-prefix", why));
 }
 
 }  // namespace
 
 std::vector<Bytes> Bookmark::claim() const {
   std::vector<Bytes> commands{booking::encode(booking::ShowJob{job_})};
-  const std::size_t moves = state_ == State::unread ? 0 : token_ == 0 ? 1 : kTokensSkipped;
-  for (std::size_t i = 0; i < moves; ++i) commands.append_range(move_from(token_ + i, std::to_string(lines_before_)));
+  if (state_ == State::unread) return commands;
+  const std::size_t moves = token_ == 0 ? 1 : kTokensSkipped;  // the first run has no other to fence
+  for (std::size_t i = 0; i < moves; ++i) commands.append_range(move_from(token_ + i, before_));
   return commands;
 }
 
@@ -46,31 +49,31 @@ void Bookmark::on_claim(std::span<const Bytes> results) {
     has_moved |= acquired.has_value();
   }
   if (is_as_read && !has_moved)
-    throw UserError("the group has no room for another job, in which `replay` notes its progress; give --desks 2");
-  const bool is_finished = !has_moved && token_ > 0 && lines_before_ == all_lines_;
+    throw UserError(
+        "the group has no room for another job, in which `replay` notes its progress; --desks 2 needs none, but keeps "
+        "no order");
+  const bool is_finished = !has_moved && token_ > 0 && before_.lines == all_lines_;
   state_ = is_as_read || is_finished ? State::claimed : State::read;
 }
 
 void Bookmark::read(const booking::JobView& job) {
   token_ = job.token;
   if (token_ == 0) return;
-  if (!job.lease) throw cannot_go_on("a restore, or a year's time, has ended the group's note of how far");
+  if (!job.lease) throw cannot_go_on("the note of its progress has expired, after a restore or a year");
 
-  const std::string_view note = job.lease->candidate;
-  const std::optional<std::uint64_t> lines = whole_number(note.substr(0, note.find(' ')));
-  if (!lines || *lines > all_lines_) throw cannot_go_on(fmt::format("somebody else has taken the job {}", job_));
-  lines_before_ = *lines;
-  if (note.ends_with(kLookAlike) && lines_before_ < all_lines_)
-    throw cannot_go_on("the group had bookings like the file's already, and they cannot be told apart any more");
+  std::istringstream note(job.lease->candidate);
+  std::string order;
+  if (!(note >> before_.lines >> before_.doubtful >> order) || before_.lines > all_lines_)
+    throw cannot_go_on(fmt::format("somebody else has taken the job {}", job_));
+  before_.had_other_order = order != order_ && before_.lines > 0;
+  if (before_.had_other_order && before_.lines < all_lines_)
+    throw UserError("a run of these lines in another order is not finished; replay the file as it was then");
 }
 
-std::vector<Bytes> Bookmark::move_from(booking::Token token, const std::string& note) const {
+std::vector<Bytes> Bookmark::move_from(booking::Token token, const Progress& progress) const {
+  const std::string note = fmt::format("{} {} {}", progress.lines, progress.doubtful, order_);
   return {booking::encode(booking::Release{job_, token}),
           booking::encode(booking::Acquire{job_, note, booking::kMaxTtlSeconds})};
-}
-
-std::vector<Bytes> Bookmark::move(std::size_t lines, bool has_look_alike) {
-  return move_from(token_++, fmt::format("{}{}", lines, has_look_alike ? kLookAlike : ""));
 }
 
 bool Bookmark::has_moved(std::span<const Bytes> results) { return job_in(results.front()).has_value(); }

@@ -9,22 +9,23 @@ namespace breakwater {
 // policy" or "previous cancellations", says nothing.
 class CancelledStays {
  public:
-  explicit CancelledStays(const CsvRecord& header);
+  // Only these columns count.
+  CancelledStays(const CsvRecord& header, const std::vector<std::size_t>& columns);
 
   // Returns the first column that says so.
   std::optional<std::size_t> find(const CsvRecord& line) const;
 
  private:
   enum class Heading : std::uint8_t {
-    terms,         // no cell counts
+    terms,         // only the word "cancelled" alone counts
     fact,          // such as "cancelled at": each cell counts that is neither empty nor a "no"
     cancellation,  // that word alone, which may also head terms: a "yes" or a date counts
-    status,        // a cell that begins like "cancel" counts
+    status,        // a word that begins like "cancel" counts
     other,         // only a cell such as "cancelled by guest" counts
   };
   static Heading kind_of(std::string_view heading);
 
-  std::vector<Heading> headings_;
+  std::vector<std::pair<std::size_t, Heading>> columns_;
 };
 
 }  // namespace breakwater

@@ -4,9 +4,12 @@
 
 namespace breakwater {
 
-void OwnBookings::note_earlier(std::uint32_t line) {
-  const std::optional<std::uint32_t> key = trace_.changed_booking(line);
-  if (key && trace_.reserves(line)) bookings_[*key].earlier.push_back(line);
+void OwnBookings::note_earlier(std::size_t lines, std::size_t doubtful) {
+  doubtful_lines_ = doubtful;
+  for (auto line = static_cast<std::uint32_t>(doubtful); line < lines; ++line) {
+    const std::optional<std::uint32_t> key = trace_.changed_booking(line);
+    if (key && trace_.reserves(line)) bookings_[*key].earlier.push_back(line);
+  }
 }
 
 bool OwnBookings::take_look_up(std::uint32_t line) {
@@ -40,15 +43,15 @@ OwnBookings::Verdict OwnBookings::judge(std::uint32_t line, std::uint64_t sequen
   const std::optional<std::uint32_t> key = trace_.changed_booking(line);
   if (!key) return Verdict::send;
   const auto found = bookings_.find(*key);
-  if (found == bookings_.end() || found->second.holder <= Holder::asked) return Verdict::wait;
+  if (found == bookings_.end() || !found->second.is_looked_up()) return Verdict::wait;
 
   const Booking& known = found->second;
   const bool is_in_flight = known.in_flight > 0;
   if (is_in_flight &&
-      (known.sequence != sequence || known.holder == Holder::other || !trace_.have_same_class(known.last_sent, line)))
+      (known.sequence != sequence || known.holder == Holder::other || !trace_.have_same_place(known.last_sent, line)))
     return Verdict::wait;
   if (trace_.reserves(line)) return Verdict::send;
-  const bool is_own = known.holder == Holder::file ? trace_.have_same_class(known.made_by, line) : is_in_flight;
+  const bool is_own = known.holder == Holder::file ? trace_.have_same_place(known.made_by, line) : is_in_flight;
   return is_own ? Verdict::send : Verdict::refuse;
 }
 
@@ -59,7 +62,7 @@ void OwnBookings::on_sent(std::uint32_t line, std::uint64_t sequence) {
   ++known.in_flight;
   known.last_sent = line;
   known.sequence = sequence;
-  has_look_alike_ |= known.other && trace_.reserves(line) && is_like(line, *known.other);
+  if (known.other && trace_.reserves(line) && is_like(line, *known.other)) doubtful_lines_ = line + 1;
 }
 
 void OwnBookings::on_result(std::uint32_t line, const booking::Result& result) {

@@ -17,8 +17,8 @@ class OwnBookings {
  public:
   OwnBookings(const Trace& trace, ClientId desk) : trace_(trace), desk_(desk) {}
 
-  // An earlier run has executed this line.
-  void note_earlier(std::uint32_t line);
+  // Earlier runs have executed so many lines. The bookings of the `doubtful` first ones do not count as the file's.
+  void note_earlier(std::size_t lines, std::size_t doubtful);
   // Returns true once for each id that must be looked up with booking::Show.
   bool take_look_up(std::uint32_t line);
   void on_look_up(std::uint32_t line, const booking::Result& result);
@@ -30,9 +30,9 @@ class OwnBookings {
   // Call it in the order of on_sent().
   void on_result(std::uint32_t line, const booking::Result& result);
 
-  // Whether a reservation that was sent has met a booking with its id, voyage, class and desk that is not the file's.
-  // A later run would take that booking for the file's own.
-  bool has_look_alike() const { return has_look_alike_; }
+  // A reservation may meet a booking with its id, voyage, class and desk that is not the file's. A later run could not
+  // tell that from one of its own. This counts the lines up to the last such reservation that was sent.
+  std::size_t doubtful_lines() const { return doubtful_lines_; }
 
  private:
   enum class Holder : std::uint8_t { not_asked, asked, nobody, file, other };
@@ -43,6 +43,8 @@ class OwnBookings {
     std::uint64_t sequence = 0;                        // of those lines
     std::vector<std::uint32_t> earlier = {};           // the reservations of an earlier run
     std::unique_ptr<booking::BookingView> other = {};  // as it was looked up, if it is not the file's
+
+    bool is_looked_up() const { return holder != Holder::not_asked && holder != Holder::asked; }
   };
 
   bool is_like(std::uint32_t line, const booking::BookingView& view) const;
@@ -50,7 +52,7 @@ class OwnBookings {
   const Trace& trace_;
   const ClientId desk_;
   std::unordered_map<std::uint32_t, Booking> bookings_;  // by Trace::changed_booking()
-  bool has_look_alike_ = false;
+  std::size_t doubtful_lines_ = 0;
 };
 
 }  // namespace breakwater

@@ -55,7 +55,6 @@ std::optional<std::vector<Bytes>> TraceReplay::ask(std::vector<Bytes> commands) 
     while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
     if (results.size() != commands.size()) break;
     if (decode_call_result(results.front()) == CallResult{}) return std::vector(results.begin() + 1, results.end());
-    operator_.forget_spent();  // the call came too late, so it asks for the group's time again
   }
   return std::nullopt;
 }
@@ -136,7 +135,8 @@ void TraceReplay::make_queues() {
   };
   for (std::size_t d = 0; d < shares.size(); ++d) {
     std::optional<Bookmark> bookmark;
-    if (shares.size() == 1 && trace_.size() > 0) bookmark.emplace("replay-" + trace_.name(), trace_.size());
+    if (shares.size() == 1 && trace_.size() > 0)
+      bookmark.emplace("replay-" + trace_.name(), trace_.order(), trace_.size());
     queues_.emplace_back(trace_, std::move(shares[d]), std::move(bookmark),
                          TraceQueue::Options{desk_ids_[d], options_.bundle, options_.outstanding, suites}, totals_);
   }
@@ -151,13 +151,12 @@ bool TraceReplay::run() {
     poll_clients(clients_);
     finished_ = ClientProxy::Clock::now();
     for (const std::function<void()>& take_answer : std::exchange(answers_, {})) take_answer();
-    progress.show(lines_before() + totals_.commands);
+    progress.show(before().lines + totals_.commands);
   }
   return std::ranges::all_of(queues_, &TraceQueue::is_complete);
 }
 
 void TraceReplay::send_next(ClusterClient& desk, TraceQueue& queue) {
-  if (queue.take_missed_deadline()) desk.forget_spent();  // so that it asks for the group's time again
   while (std::optional<TraceQueue::Request> request = queue.take()) {
     const ClientProxy::Done done = [this, &queue, number = request->number](RequestOutcome outcome) {
       TraceQueue::Answer answer{std::move(outcome.results), outcome.number.value != 0, outcome.latency};

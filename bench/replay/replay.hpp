@@ -27,7 +27,7 @@ class TraceReplay {
 
   // Returns the totals; call it after the last send. Commands in flight count as unknown, because they may still run.
   const LoadTotals& settle();
-  std::size_t lines_before() const { return queues_.empty() ? 0 : queues_.front().lines_before(); }
+  Bookmark::Progress before() const { return queues_.empty() ? Bookmark::Progress() : queues_.front().before(); }
   double seconds() const { return std::chrono::duration<double>(finished_ - started_).count(); }
 
  private:

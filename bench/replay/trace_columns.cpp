@@ -150,7 +150,7 @@ TraceColumns find_trace_columns(CsvReader& file, const ColumnHeadings& headings)
     if (std::ranges::any_of(*fit.format, is_there)) continue;
     const bool is_length = columns.arrival && cells[place] == (columns.nights ? "departure" : "nights");
     if (is_length && !columns.second_length) columns.second_length = place;
-    else columns.others.push_back(place);
+    columns.others.push_back(place);
   }
   return columns;
 }

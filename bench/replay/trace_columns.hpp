@@ -25,7 +25,7 @@ struct TraceColumns {
   std::optional<std::size_t> arrival, nights, departure;
   // `departure` beside `nights`, or the reverse. Where it has a value, the two must agree.
   std::optional<std::size_t> second_length;
-  std::vector<std::size_t> others;  // all that have no place above
+  std::vector<std::size_t> others;  // all that are not of the format
 };
 
 // Case and spaces do not matter. Throws UserError that names the missing columns, and those that the file has.

@@ -105,7 +105,10 @@ TraceQueue::Call TraceQueue::make_call(std::size_t max_lines, std::uint64_t& voy
     own_.on_sent(line, sequence);
   }
 
-  if (bookmark_ && next_ > first) call.commands.append_range(bookmark_->move(next_, own_.has_look_alike()));
+  // A line that may run out of work counts only with the next call, so that a later run would send it again.
+  const bool has_news = next_ > first || (next_ == lines_.size() && noted_ < next_);
+  if (has_news) noted_ = bookmark_ && call.may_lack_work() ? call.lines.front() : next_;
+  if (bookmark_ && has_news) call.commands.append_range(bookmark_->move({noted_, own_.doubtful_lines()}));
   call.commands.front() = encode(CallHeader{static_cast<std::uint16_t>(call.commands.size() - 1)});
   return call;
 }
@@ -150,19 +153,16 @@ void TraceQueue::on_answer(std::uint64_t number, const Answer& answer) {
     own_.on_look_up(sent.look_ups[i], booking::decode_result(answer.results[i]).value_or(booking::Result{}));
 }
 
-bool TraceQueue::has_executed(const Bytes& header_result) {
-  const CallStatus status = decode_call_result(header_result).value_or(CallResult{}).status;
-  has_missed_deadline_ |= status == CallStatus::deadline_passed;
-  return status == CallStatus::executed;
+static bool has_executed(const Bytes& header_result) {
+  return decode_call_result(header_result).value_or(CallResult{}).status == CallStatus::executed;
 }
 
 void TraceQueue::on_claim(std::span<const Bytes> results) {
   if (!has_executed(results.front())) return;
   bookmark_->on_claim(results.subspan(1));
   if (!bookmark_->is_claimed()) return;
-  next_ = next_look_up_ = bookmark_->lines_before();
-  if (next_ == lines_.size()) return;
-  for (std::size_t position = 0; position < next_; ++position) own_.note_earlier(lines_[position]);
+  next_ = next_look_up_ = noted_ = before().lines;
+  if (next_ < lines_.size()) own_.note_earlier(next_, before().doubtful);
 }
 
 void TraceQueue::on_calls(const SentRequest& sent, const Answer& answer) {
@@ -187,7 +187,7 @@ void TraceQueue::on_calls(const SentRequest& sent, const Answer& answer) {
 void TraceQueue::settle() {
   while (!calls_.empty() && calls_.front().state == Call::State::executed) {
     Call& call = calls_.front();
-    const bool may_lack_work = call.work > kMaxExtraWork / 2 && call.moves_bookmark();
+    const bool may_lack_work = call.may_lack_work() && call.moves_bookmark();
     const auto result = may_lack_work ? booking::decode_result(call.results.front()) : std::nullopt;
     if (result && result->reason == booking::Reason::too_much_at_once) {
       // Alone in its call, the line gets a slot's whole work. The bookmark has moved, so it needs the next token.

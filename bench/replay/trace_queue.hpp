@@ -20,7 +20,8 @@ class TraceQueue {
     std::uint32_t bundle, outstanding;                        // the most lines in a request, and requests in flight
     std::function<std::uint32_t(const std::string&)> suites;  // the most that a class has on any voyage
   };
-  // `lines` are indexes into the trace, in order. `trace` and `totals` must outlive the queue.
+  // `lines` are indexes into the trace, in order; with a bookmark, all of them. `trace` and `totals` must outlive the
+  // queue.
   TraceQueue(const Trace& trace, std::vector<std::uint32_t> lines, std::optional<Bookmark> bookmark, Options options,
              LoadTotals& totals);
 
@@ -40,11 +41,9 @@ class TraceQueue {
   // Takes the answers in any order. Throws UserError if the replay cannot go on.
   void on_answer(std::uint64_t number, const Answer& answer);
 
-  bool is_complete() const { return is_ready() && next_ == lines_.size() && calls_.empty(); }
+  bool is_complete() const { return is_ready() && noted_ == lines_.size() && calls_.empty(); }
   bool is_active() const { return !requests_.empty() || (!is_stopped_ && !is_complete()); }
-  std::size_t lines_before() const { return bookmark_ ? bookmark_->lines_before() : 0; }
-  // Whether a call has come too late since this function last returned true.
-  bool take_missed_deadline() { return std::exchange(has_missed_deadline_, false); }
+  Bookmark::Progress before() const { return bookmark_ ? bookmark_->before() : Bookmark::Progress(); }
   // Ends the run. The lines in flight count as unknown, because they may still execute.
   void give_up();
 
@@ -60,6 +59,7 @@ class TraceQueue {
     std::vector<Bytes> results = {};  // without the header's
     std::chrono::microseconds latency{};
 
+    bool may_lack_work() const { return work > kMaxExtraWork / 2; }
     bool moves_bookmark() const { return commands.size() > 1 + lines.size(); }
   };
   struct SentRequest {
@@ -79,7 +79,6 @@ class TraceQueue {
 
   void on_claim(std::span<const Bytes> results);
   void on_calls(const SentRequest& sent, const Answer& answer);
-  bool has_executed(const Bytes& header_result);
   void settle();
   void count(const Call& call);
 
@@ -91,10 +90,11 @@ class TraceQueue {
   OwnBookings own_;
 
   std::size_t next_ = 0, next_look_up_ = 0;  // indexes into `lines_`
+  std::size_t noted_ = 0;                    // the progress that the last call records
   std::deque<Call> calls_;                   // in order, until they and all earlier ones have executed
   std::map<std::uint64_t, SentRequest> requests_;
   std::uint64_t request_count_ = 0;
-  bool is_stopped_ = false, has_missed_deadline_ = false;
+  bool is_stopped_ = false;
 };
 
 }  // namespace breakwater

@@ -47,13 +47,21 @@ std::optional<Gap> send_trace(TraceReplay& run, const ClusterDir& cluster, bool 
   }
 }
 
-void add_earlier_runs(CommandResult& result, std::size_t lines_before, const Trace& trace) {
+void add_earlier_runs(CommandResult& result, const Bookmark::Progress& before, const Trace& trace) {
+  const std::size_t lines_before = before.lines;
   result.json["sent_before"] = lines_before;
   if (lines_before == 0) return;
   if (lines_before < trace.size())
     result.text.add("An earlier run had sent the first {}.", plural(lines_before, "line"));
   else
-    result.text = Lines("This file was replayed here before, so nothing is sent. To book it again, give --id-prefix.");
+    result.text =
+        Lines("This file was replayed here before, so nothing is sent. To book it again, give a new --id-prefix.");
+  if (before.doubtful == 0 || lines_before == trace.size()) return;
+  result.gaps.push_back(
+      {"doubtful",
+       fmt::format("before the first run, the group had bookings like some in the first {}; so this run has "
+                   "confirmed or cancelled no booking of those lines",
+                   plural(before.doubtful, "line"))});
 }
 
 CommandResult replay(const GlobalOptions& options, const ReplayArguments& a) {
@@ -78,10 +86,10 @@ CommandResult replay(const GlobalOptions& options, const ReplayArguments& a) {
   const std::optional<Gap> unsent = send_trace(run, cluster, sending.desks == 1);
   const LoadTotals& totals = run.settle();
   CommandResult result = load_result(totals, run.seconds());
-  add_earlier_runs(result, run.lines_before(), trace);
-  if (trace.has_stays() && totals.commands + run.lines_before() > 0) {
+  add_earlier_runs(result, run.before(), trace);
+  if (trace.has_stays() && totals.commands + run.before().lines > 0 && !run.before().had_other_order) {
     result.json["id_prefix"] = trace.id_prefix();
-    result.text.add("The stays have the ids {0}1 to {0}{1}, in the file's order.", trace.id_prefix(), trace.size());
+    result.text.add("A stay's id is {} and its number in the file, from 1.", trace.id_prefix());
   }
   if (unsent) result.gaps.push_back(*unsent);
   return result;

@@ -65,8 +65,7 @@ std::vector<bool> values_in_line(std::string line, char separator) {
   std::vector<bool> values;
   for (const auto part : std::views::split(line, separator)) {
     const std::string_view cell = trimmed(std::string_view(part));
-    const auto date = split_time(cell);
-    values.push_back(decimal_number(cell) || (date && read_day(date->day)));
+    values.push_back(decimal_number(cell) || is_date(cell));
   }
   return values;
 }

@@ -196,6 +196,11 @@ std::optional<DayAndTime> split_time(std::string_view text) {
   return split_time_with_colons(rewritten ? std::string_view(*rewritten) : text);
 }
 
+bool is_date(std::string_view text) {
+  const std::optional<DayAndTime> parts = split_time(text);
+  return parts && read_day(parts->day);
+}
+
 std::string iso_date(std::chrono::sys_days day) {
   const std::chrono::year_month_day date(day);
   return fmt::format("{:04}-{:02}-{:02}", int{date.year()}, unsigned{date.month()}, unsigned{date.day()});

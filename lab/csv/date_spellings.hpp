@@ -31,6 +31,9 @@ struct DayAndTime {
 // midnight. Returns nothing if the time is malformed.
 std::optional<DayAndTime> split_time(std::string_view text);
 
+// Whether the text is a day, with or without a time.
+bool is_date(std::string_view text);
+
 std::string iso_date(std::chrono::sys_days day);
 
 }  // namespace breakwater

@@ -20,6 +20,15 @@ class Once(ClusterTest):
         self.assertIn("was replayed here before", self.cluster.run("replay", trace).stdout)
         self.assertEqual(self.cluster.run("changes").stdout, events)
 
+    def test_stays_in_another_order_are_not_booked_again(self):
+        self.cluster.launch()
+        trace, stays = self.cluster.tmp / "stays.csv", ["2030-01-01,2030-03-04,1,D\n", "2030-01-01,2030-03-05,1,D\n"]
+        results = []
+        for lines in stays, reversed(stays):
+            trace.write_text("booked,arrival,nights,class\n" + "".join(lines))
+            results.append(self.cluster.ask("replay", trace, "--capacity", "D=9"))
+        self.assertEqual([(result["accepted"], "id_prefix" in result) for result in results], [(2, True), (0, False)])
+
     def test_a_file_of_stays_books_again_only_with_another_prefix(self):
         self.cluster.launch()
         trace = self.cluster.tmp / "stays.csv"

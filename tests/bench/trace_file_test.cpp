@@ -136,7 +136,18 @@ BOOST_AUTO_TEST_CASE(a_cancelled_stay_is_found_in_any_column) {
                                            {"Cancellation", "yes"},
                                            {"cancellation_reason", "illness"},
                                            {"No-show", "x"},
-                                           {"Info", "storniert"}})
+                                           {"Info", "storniert"},
+                                           {"Cancellation note", "Cancelled by guest"},
+                                           {"status", "3 - OTA cancelled"},
+                                           {"status code", "Canc"},
+                                           {"cancellation status", "yes"},
+                                           {"type", "Cancellation"},
+                                           {"Storno am", "14.01.2030"},
+                                           {"cancelled before arrival", "yes"},
+                                           {"cancellation fee", "cancelled"},
+                                           {"is_cancel", "t"},
+                                           {"notes", "Guest called and cancelled"},
+                                           {"notes", "no show - charged"}})
     BOOST_TEST(is_refused(heading, cell), heading << ": " << cell);
   for (const auto& [heading, cell] : Cells{{"Cancellation policy", "Cancelled stays pay 50 %"},
                                            {"Cancelled at", ""},
@@ -148,13 +159,22 @@ BOOST_AUTO_TEST_CASE(a_cancelled_stay_is_found_in_any_column) {
                                            {"previous_bookings_not_canceled", "3"},
                                            {"Free cancellation until", "2030-01-20"},
                                            {"Cancellation fee", "50"},
+                                           {"No-show risk", "high"},
                                            {"Cancellable", "yes"},
                                            {"Cancellation", "flexible"},
                                            {"Rate", "Free cancellation"},
                                            {"Guest", "Cancellara"},
                                            {"Notes", "no shower"},
                                            {"Notes", "can be cancelled"},
-                                           {"status", "cancellable"}})
+                                           {"status", "cancellable"},
+                                           {"status", "confirmed (free cancellation)"},
+                                           {"cancel by date", "2030-01-20"},
+                                           {"cancel time", "18:00"},
+                                           {"flexible cancellation", "yes"},
+                                           {"no show guarantee", "credit card"},
+                                           {"cancelled", "n.a."},
+                                           {"cancellation reason", "not applicable"},
+                                           {"Insurance", "Cancellation"}})
     BOOST_TEST(!is_refused(heading, cell), heading << ": " << cell);
 }
 
@@ -165,10 +185,18 @@ BOOST_AUTO_TEST_CASE(the_content_names_a_file_and_its_stays) {
   const Trace first = read(header + ada + ben), reversed = read(header + ben + ada);
   const Trace saved_again =
       read("Guest;Booked;Arrival;Nights;Class\r\nADA;1.1.2030;31.3.2030;2;A\r\nBEN;2.1.2030;31.3.2030;1;A");
-  BOOST_TEST((saved_again.name() == first.name() && saved_again.id_prefix() == first.id_prefix()));
-  BOOST_TEST((reversed.name() == first.name() && reversed.id_prefix() != first.id_prefix()));
-  for (const std::string& other : {header + ada, header + ada + "2030-01-02,2030-03-31,1,A,Cy\n"})
-    BOOST_TEST((read(other).name() != first.name() && read(other).id_prefix() != first.id_prefix()), other);
+  BOOST_TEST(saved_again.name() == first.name());
+  BOOST_TEST(saved_again.id_prefix() == first.id_prefix());
+  BOOST_TEST(reversed.name() == first.name());
+  const std::string cy = "2030-01-01,2030-03-31,1,A,Cy\n";
+  BOOST_TEST(read(header + ada + cy).name() == read(header + cy + ada).name());
+  BOOST_TEST(read(header + ada + cy).order() != read(header + cy + ada).order());
+  BOOST_TEST(read(header + "2030-01-01,2030-03-31,2,A,Ben\n2030-01-02,2030-03-31,1,A,Ada\n").name() != first.name());
+  BOOST_TEST(reversed.id_prefix() != first.id_prefix());
+  for (const std::string& other : {header + ada, header + ada + "2030-01-02,2030-03-31,1,A,Ben 2\n"}) {
+    BOOST_TEST(read(other).name() != first.name(), other);
+    BOOST_TEST(read(other).id_prefix() != first.id_prefix(), other);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_header_alone_is_a_trace_of_nothing) { BOOST_TEST(events_of(kHeader).empty()); }
@@ -271,6 +299,13 @@ const Fault kFaults[] = {
     {"cut within the last cell that counts",
      "booked,arrival,class,nights,guest\n2030-01-01,2030-03-01,C,2,Ada\n2030-01-03,2030-04-01,C,1",
      ":3: the file ends within this line, after 4 of 5 fields"},
+    {"a cut departure",
+     "booked,arrival,nights,class,departure\n2030-01-01,2030-02-01,1,A,2030-02-02\n2030-01-01,2030-02-01,1,A,2030-0",
+     ":3: "},
+    {"a cancelled booking that no line cancels",
+     "date,action,voyage,class,booking,status\n2030-01-01,reserve,V,C,1,cancelled\n2030-01-01,reserve,V,C,2,cancelled\n"
+     "2030-01-02,cancel,V,C,1,cancelled\n",
+     ":3: the column 'status' says that this booking was cancelled"},
     {"a year that may be first", kStays + "2030-01-01,30-Mar-01,1,A\n", ":2: '30-Mar-01' is ambiguous: day and year"},
     {"no id", kHeader + "2026-01-02,confirm,V1,C,\n", ":2: the booking must be 1 to 64 characters"},
     {"an id with a blank", kHeader + kGood + kGood + "2026-01-02,reserve,V1,C,7 7\n", ":4: the booking must be"},

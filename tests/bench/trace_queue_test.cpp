@@ -67,7 +67,7 @@ std::uint64_t send_one_by_one(const Trace& trace, Group& group) {
   std::uint64_t accepted = 0;
   for (std::size_t line = 0; line < trace.size(); ++line) {
     const TraceEvent event = trace.event(line);
-    const bool is_own = made.contains(event.booking) && trace.have_same_class(made[event.booking], line);
+    const bool is_own = made.contains(event.booking) && trace.have_same_place(made[event.booking], line);
     if ((!trace.reserves(line) && !is_own) || !group.ask(event.command).accepted) continue;
     ++accepted;
     if (trace.reserves(line)) made[event.booking] = line;
@@ -90,7 +90,8 @@ struct Replays {
     const int self = ++runs;
     const TraceQueue::Options options{kDesk, 1 + below(40), 1 + below(8),
                                       [this](const std::string&) { return suites; }};
-    TraceQueue queue(trace, lines, has_bookmark ? std::optional(Bookmark("job", trace.size())) : std::nullopt, options,
+    TraceQueue queue(trace, lines,
+                     has_bookmark ? std::optional(Bookmark("job", trace.order(), trace.size())) : std::nullopt, options,
                      totals);
     while (queue.is_active()) {
       while (std::optional<TraceQueue::Request> request = queue.take()) network.push_back({self, std::move(*request)});
@@ -194,10 +195,10 @@ BOOST_AUTO_TEST_CASE(a_stay_that_runs_out_of_work_is_not_overtaken) {
   Group expected(trace, kSuites);
   scatter(expected);
   BOOST_TEST(send_one_by_one(trace, expected) == trace.size());
-  for (unsigned seed = 1; seed <= 3; ++seed) {
+  for (unsigned seed = 1; seed <= 6; ++seed) {
     Replays replays{trace, kSuites, std::mt19937(seed)};
     scatter(replays.group);
-    BOOST_TEST(replays.run(0));
+    while (!replays.run(seed % 2 * 0.25)) BOOST_REQUIRE(replays.runs < 1000);
     BOOST_TEST(replays.group.events == expected.events, "seed " << seed);
   }
 }
@@ -220,18 +221,13 @@ BOOST_AUTO_TEST_CASE(a_booking_like_the_files_stays_also_if_the_run_is_cut_off) 
                                        "2030-01-02,reserve,V,C,9\n2030-01-03,cancel,V,C,8\n",
                                        "trace.csv"),
                     {});
-  int refusals = 0;
   for (unsigned seed = 1; seed <= 40; ++seed) {
     Replays replays{trace, 2, std::mt19937(seed)};
     BOOST_REQUIRE(replays.group.ask(booking::Reserve{{{"V"}, std::nullopt, "C"}, "8"}).accepted);
-    try {
-      while (!replays.run(0.3)) BOOST_REQUIRE(replays.runs < 1000);
-    } catch (const UserError&) {
-      ++refusals;
-    }
-    BOOST_TEST(replays.group.ask(booking::Show{{}, {}, "8"}).accepted, "seed " << seed);
+    while (!replays.run(0.3)) BOOST_REQUIRE(replays.runs < 1000);
+    for (const char* const id : {"8", "9"})
+      BOOST_TEST(replays.group.ask(booking::Show{{}, {}, id}).accepted, "seed " << seed);
   }
-  BOOST_TEST((refusals > 0 && refusals < 40));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
