@@ -194,8 +194,6 @@ std::optional<Result> decode_result(ByteView bytes) {
 
 namespace {
 
-using Ask = std::function<std::optional<Result>(const Show&)>;
-
 const VoyageView* list_in(const std::optional<Result>& result) {
   return result ? std::get_if<VoyageView>(&result->view) : nullptr;
 }
@@ -210,7 +208,9 @@ std::vector<BookingId> bookings_in(const VoyageView& list) {
   return bookings;
 }
 
-std::optional<Result> read_pages_once(Show show, const Ask& ask) {
+}  // namespace
+
+std::optional<Result> join_pages(Show show, const AskForPage& ask) {
   std::vector<SuiteView> suites;
   for (;;) {
     std::optional<Result> result = ask(show);
@@ -227,16 +227,14 @@ std::optional<Result> read_pages_once(Show show, const Ask& ask) {
   }
 }
 
-}  // namespace
-
 // Each page is read at its own slot, so a pass can meet a booking that moves twice, or miss it. A pass counts if it has
 // no booking twice, and lacks none that both its neighbours have. Sales and cancellations never spoil a pass.
-std::optional<Result> show_all_pages(const Show& show, const Ask& ask) {
-  std::optional<Result> pass = read_pages_once(show, ask), candidate;
+std::optional<Result> show_all_pages(const Show& show, const AskForPage& ask) {
+  std::optional<Result> pass = join_pages(show, ask), candidate;
   if (list_in(pass) == nullptr || list_in(pass)->suites.size() <= kSuitesPerPage) return pass;
 
   for (std::vector<BookingId> before = bookings_in(*list_in(pass)), missing;;) {
-    pass = read_pages_once(show, ask);
+    pass = join_pages(show, ask);
     if (list_in(pass) == nullptr) return pass;
     std::vector<BookingId> now = bookings_in(*list_in(pass));
     const auto is_back = [&](const BookingId& id) { return std::ranges::binary_search(now, id); };

@@ -25,6 +25,9 @@ inline std::optional<ClientId> owner_in(const Result& result) {
 
 // Calls `ask` for each page of a `show`, and returns them as one list. A refusal of any page is the result, except that
 // a page refused as `too_much_at_once` is asked for again. Returns nothing as soon as `ask` does.
-std::optional<Result> show_all_pages(const Show& show, const std::function<std::optional<Result>(const Show&)>& ask);
+using AskForPage = std::function<std::optional<Result>(const Show&)>;
+std::optional<Result> join_pages(Show show, const AskForPage& ask);
+// Like join_pages(), for a state that may change between two pages. It reads until no booking has moved between them.
+std::optional<Result> show_all_pages(const Show& show, const AskForPage& ask);
 
 }  // namespace breakwater::booking

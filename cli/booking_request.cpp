@@ -87,8 +87,8 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
   const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
   if (!answer.final_at) return why + "; ask again";
   return fmt::format(
-      "{}; it may have happened, or may still happen\n  from {} on, the answer is final; ask with: {} show {}", why,
-      utc_text(answer.final_at->value), command_for(cluster.dir, "book --as " + shell_word(as)),
+      "{}; it may have happened, or may still happen\n  the answer of `show` is final from {}; ask with: {} show {}",
+      why, utc_text(answer.final_at->value), command_for(cluster.dir, "book --as " + shell_word(as)),
       show_flags_for(command));
 }
 
@@ -332,7 +332,6 @@ SendResult Sender::write(const Bytes& command, ClientProxy::Clock::duration time
       results.erase(results.begin());
       return answer;
     }
-    client_.forget_spent();  // so that it asks for the group's time again
   }
   return {};
 }

@@ -13,8 +13,9 @@ file(REAL_PATH ${BREAKWATER_SODIUM_LINK_LIBRARIES} sodium)
 cmake_path(GET runtime PARENT_PATH runtime_folder)
 cmake_path(GET sodium PARENT_PATH library_folder)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT runtime_folder STREQUAL library_folder)
-  # The installation overwrites the whole run path, because conda-forge's GCC appends its own folder. The dots make room
-  # for that. In the build folder, $ORIGIN would let a copy in /tmp/x load what anybody has put into /tmp/lib.
+  # The installation overwrites the whole run path, because conda-forge's GCC appends its own folder. RPATH_SET cannot make
+  # a path longer, so the first one is padded with "/.". In the build folder, $ORIGIN would let a copy in /tmp/x
+  # load what anybody has put into /tmp/lib.
   set(installed_path "$ORIGIN/../lib/breakwater")
   string(REGEX REPLACE ".." "/." room ${installed_path}_)
   set_target_properties(breakwater PROPERTIES INSTALL_RPATH ${runtime_folder}${room})

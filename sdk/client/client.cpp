@@ -92,8 +92,9 @@ class Client::Inner {
     const auto* const show = std::get_if<booking::Show>(&command);
     if (show == nullptr || !books_ || options_.wants_receipts) return execute(booking::encode(command));
     Answer answer{};
+    const Clock::time_point end = Clock::now() + options_.timeout;
     const std::optional<booking::Result> all = booking::show_all_pages(*show, [&](const booking::Show& page) {
-      answer = execute(booking::encode(page));
+      answer = Clock::now() < end ? execute(booking::encode(page)) : Answer{Status::unknown, ErrorCode::no_quorum};
       return answer.result();
     });
     if (all) answer.results = {booking::encode(*all)};

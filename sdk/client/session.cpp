@@ -9,6 +9,11 @@ namespace breakwater {
 namespace {
 constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // between status queries, which may be lost
 constexpr auto kWaitForQuorum = std::chrono::milliseconds(100);  // wait for more answers, as one replica may be behind
+
+bool is_late(const RequestOutcome& outcome) {
+  return !outcome.results.empty() &&
+         decode_call_result(outcome.results.front()) == CallResult{CallStatus::deadline_passed};
+}
 }  // namespace
 
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
@@ -54,9 +59,9 @@ void ClientSession::ask_for_spent(Clock::time_point now) {
 
 void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_deadline) {
   std::vector<Waiting> late;
-  const auto is_late = [&](const Waiting& request) { return request.deadline <= latest_deadline; };
-  std::ranges::copy_if(waiting_, std::back_inserter(late), is_late);
-  std::erase_if(waiting_, is_late);
+  const auto is_overdue = [&](const Waiting& request) { return request.deadline <= latest_deadline; };
+  std::ranges::copy_if(waiting_, std::back_inserter(late), is_overdue);
+  std::erase_if(waiting_, is_overdue);
   for (const Waiting& request : late) {
     --outstanding_;
     RequestOutcome outcome{};
@@ -93,6 +98,7 @@ void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_poin
                      client_.use_session(numbers_.session());
                      spent_.reset();
                    }
+                   if (request->grace && is_late(outcome)) spent_.reset();  // so it asks for the group's time again
                    if (is_reused) return waiting_.push_front(*request);
                    --outstanding_;
                    request->done(std::move(outcome));

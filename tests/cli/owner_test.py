@@ -22,7 +22,7 @@ class Owner(ClusterTest):
         cluster.run("book", "--receipt", cluster.dir / "receipt", "show", "--booking", 1)
         cluster.run("changes", "--to", f"sqlite:{cluster.dir}/books.db")
         cluster.run("changes", "--to", f"sqlite:{outside}/books.db")
-        cluster.run("client", "add", "site")
+        cluster.run("client", "add", "site", "--role", "desk")
         cluster.change("--rotate", 1)
         cluster.run("store", "copy", cluster.dir / "copies")
 

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from deploy.package.debian import installing, run, run_path_of
-from rig import PROGRAM, ROOT
+from rig import PROGRAM, ROOT, full_tier
 
 BUILD = pathlib.Path(PROGRAM).parent
 
@@ -26,6 +26,7 @@ class RunPath(unittest.TestCase):
         (self.scratch / "libc.so.6").write_text("only text")
         self.assertEqual(subprocess.run([PROGRAM, "--version"], cwd=self.scratch, capture_output=True).returncode, 0)
 
+    @full_tier
     def test_an_installed_program_names_only_its_own_folder_and_the_libraries_of_conda_forge(self):
         with installing():
             cmake = os.environ.get("BREAKWATER_CMAKE", "cmake")

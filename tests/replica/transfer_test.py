@@ -46,7 +46,7 @@ class RaftCatchUp(ClusterTest):
         cluster.init(settings=SETTINGS)
         cluster.start()
         cluster.kill(followers(cluster)[0])
-        work(cluster, 4, 150)
+        work(cluster, 4, 250)  # a line that `replay` refuses by itself takes no slot
         self.assertGreater(executed(cluster), 8 * WINDOW)
         cluster.start()
         expect_one_history(cluster)

@@ -5,7 +5,7 @@ import shutil
 
 from rig import FREQUENT_CHECKPOINTS, ClusterTest, for_each_engine, wait_until
 from rig.groups import followers
-from rig.replay import Replay, executed
+from rig.replay import Replay, executed, reserve_many
 
 
 def refusal(cluster, number):
@@ -67,7 +67,7 @@ class OldCopy(ClusterTest):
         cluster.stop()
         copy = shutil.copytree(store, cluster.tmp / "copy")
         cluster.start()
-        Replay(cluster, 1, 20, "--desks", 1).expect_all_answered()
+        reserve_many(cluster, 20, "--desks", 1)
         wait_until(lambda: executed(cluster, 2) >= 21, "replica 2 has later slots than its copy")
         cluster.kill(2)
         shutil.rmtree(store)

@@ -4,7 +4,7 @@
     booking_oracle.py TRACE.csv --capacity A=60,default=6
 
 prints {"accepted", "refused": {reason: count}, "occupied": {voyage: {suite: [booking, state]}}} as JSON. The result
-holds for a replay with one desk and one request in flight, where the trace alone fixes the order.
+holds for a replay with one desk, where the trace alone fixes the order.
 """
 
 import argparse
@@ -43,7 +43,7 @@ def run(events, capacity):
                 bookings[booking] = [voyages, suite_class, min(free), "reserved"]
                 for voyage in voyages:
                     taken[voyage, suite_class].add(min(free))
-        elif booking not in bookings:
+        elif booking not in bookings or bookings[booking][:2] != [voyages, suite_class]:
             reason = "unknown_booking"
         elif action == "confirm":
             bookings[booking][3] = "confirmed"

@@ -30,7 +30,7 @@ def main():
     events = booking_oracle.read(trace)
     expected = booking_oracle.run(events, booking_oracle.capacities(capacity))
     common = ["--dir", cluster, "--json"]
-    replayed = ask(program, "replay", trace, "--desks", "1", "--bundle", bundle, "--capacity", capacity, *common)
+    replayed = ask(program, "replay", trace, "--bundle", bundle, "--capacity", capacity, *common)
     prefix = replayed.get("id_prefix", "")  # the oracle numbers the stays
     differences = []
     if replayed["unknown"] or replayed["commands"] != len(events):

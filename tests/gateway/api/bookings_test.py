@@ -193,6 +193,7 @@ class Bookings(ApiTest):
         self.cluster.dir.rename(self.cluster.tmp / "former")
         self.cluster.launch()
         (self.cluster.tmp / "former/gateway-token").rename(self.cluster.dir / "gateway-token")
+        wait_until(lambda: self.exchange("PUT", "/v1/bookings/1")[0] != 401, "the gateway has its token again")
         self.assertEqual(self.put(503, 1), "bad_config")
         for path in ("/readyz", "/metrics", "/receipt"):
             self.assertEqual(self.exchange("GET", path)[0], 503, path)
