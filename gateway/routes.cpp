@@ -7,7 +7,7 @@
 
 #include "core/text/whole_number.hpp"
 #include "gateway/dashboard/page.hpp"
-#include "net/transport/tcp_connection.hpp"
+#include "net/transport/resolver.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater::gateway {

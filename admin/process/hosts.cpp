@@ -10,7 +10,6 @@
 
 #include "net/transport/detached_call.hpp"
 #include "net/transport/resolver.hpp"
-#include "net/transport/tcp_connection.hpp"
 
 namespace breakwater {
 

@@ -147,7 +147,10 @@ bool TraceReplay::run() {
   started_ = finished_ = ClientProxy::Clock::now();
   ProgressLine progress("commands", trace_.size());
   while (!was_interrupted() && std::ranges::any_of(queues_, &TraceQueue::is_active)) {
-    for (std::size_t d = 0; d < desks_.size(); ++d) send_next(*desks_[d], queues_[d]);
+    for (std::size_t d = 0; d < desks_.size(); ++d) {
+      send_next(*desks_[d], queues_[d]);
+      desks_[d]->transport().set_idle(!queues_[d].is_active());
+    }
     poll_clients(clients_);
     finished_ = ClientProxy::Clock::now();
     for (const std::function<void()>& take_answer : std::exchange(answers_, {})) take_answer();

@@ -177,12 +177,11 @@ void check_case(const bench::BenchCase& c, const ParameterGrid& grid) {
   }
 }
 
-// The clients of all groups of a point are connected at once. Each has a TCP socket and three ZeroMQ sockets for each
-// replica, and two descriptors to wait on.
+// The clients of all groups of a point are connected at once. Each has a socket for each replica,
+// and two descriptors to wait on.
 void check_descriptors(const bench::Point& point) {
   std::uint64_t needed = 100;  // for all else
-  for (const bench::BenchCase& c : point.cases)
-    needed += std::uint64_t{c.load().clients + 1} * (4 * c.kind.replicas + 2);
+  for (const bench::BenchCase& c : point.cases) needed += std::uint64_t{c.load().clients + 1} * (c.kind.replicas + 2);
   if (needed <= open_file_limit()) return;
   throw user_error(
       "the clients need {} open files {}, and the limit is {}; raise it with ulimit -n, or ask for fewer "

@@ -216,6 +216,8 @@ HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_a
                      "nothing; check the clocks, give an earlier deadline, or raise that setting");
     case ErrorCode::idempotency_table_full: return not_now("the group cannot remember another Idempotency-Key now");
     case ErrorCode::overloaded: return not_now("too many requests wait");
+    case ErrorCode::too_many_connections:
+      return not_now("the replicas have too many connections, or too many of this key");
     case ErrorCode::stopping: return not_now("the gateway is stopping");
     case ErrorCode::no_key: return not_now("the gateway's key cannot be used");
     case ErrorCode::bad_config: return not_now("the gateway's cluster.toml cannot be used; its log says why");

@@ -85,9 +85,9 @@ class Client {
   struct Answer {
     Status status;
     // `none` if the request has executed. Otherwise malformed, overloaded, no_quorum, no_key, bad_config, environment,
-    // stopping, idempotency_key_reused, idempotency_table_full, deadline_too_far, deadline_passed or call_too_old.
-    // deadline_passed is final for all attempts of the call. call_too_old comes with Status::unknown, and a repeat
-    // cannot tell more: read the state instead.
+    // stopping, idempotency_key_reused, idempotency_table_full, deadline_too_far, deadline_passed, call_too_old or
+    // too_many_connections. deadline_passed is final for all attempts of the call. call_too_old comes with
+    // Status::unknown, and a repeat cannot tell more: read the state instead.
     ErrorCode error = ErrorCode::none;
     // The slot in which the request executed, or after which it read the state. 0 unless it has executed.
     SequenceNumber slot = {};

@@ -26,6 +26,7 @@ enum class ErrorCode : std::uint8_t {
   idempotency_table_full,  // the group cannot remember another call of this client now; try again later
   deadline_too_far,        // the call has a key, and its deadline is more than idempotency_window ahead
   call_too_old,            // the deadline passed so long ago that the group no longer knows whether the call executed
+  too_many_connections,  // replicas have turned this client away: they have too many clients, or too many with its key
 };
 
 // Returns the enumerator's name, such as "no_quorum". The text is static. Never fails; any thread.

@@ -40,7 +40,7 @@ template <class Envelope, class Read>
 std::invoke_result_t<Read, const Envelope&> read_frame(ByteView frame, const char* identifier, std::uint32_t max_tables,
                                                        Read read) {
   if (frame.size() > kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
-  // Generated accessors read in place. The ZeroMQ transport delivers aligned bytes, so only other callers need a copy.
+  // Generated accessors read in place. The real transport delivers aligned bytes, so only other callers need a copy.
   Bytes aligned;
   if (reinterpret_cast<std::uintptr_t>(frame.data()) % alignof(std::uint64_t) != 0) {
     aligned.assign(frame.begin(), frame.end());

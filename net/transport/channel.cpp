@@ -246,12 +246,11 @@ void Channel::reserve_input(std::size_t bytes) {
 void Channel::decrypt() {
   const std::size_t unread_before = unread().size();
   const int messages_before = handshake_messages_;
-  while (!is_broken() && (!arriving_.empty() || SSL_pending(ssl_.get()) > 0)) {
+  while (!is_broken() && !has_close_notify_ && (!arriving_.empty() || SSL_pending(ssl_.get()) > 0)) {
     reserve_input(std::max(awaited_, unread().size() + 1));
     std::size_t size = 0;
     if (SSL_read_ex(ssl_.get(), input_.get() + end_, capacity_ - end_, &size) == 1) end_ += size;
-    else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1)
-      break;  // the peer closed the channel cleanly
+    else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1) has_close_notify_ = true;
     else if (!has_starved(ssl_.get())) fail();
   }
 
@@ -324,6 +323,10 @@ Digest Channel::key_change_digest(Role signer, const TransportPublicKey& key) co
 void Channel::change_key(const TlsIdentity& next) {
   const TransportPublicKey key = next.public_key();
   write(Writer().u64(0).fixed(key).fixed(next.signer_.sign(key_change_digest(role_, key).view())).bytes());
+}
+
+void Channel::turn_away() {
+  if (is_open() && SSL_shutdown(ssl_.get()) < 0) ERR_clear_error();
 }
 
 void Channel::write(ByteView frames) {

@@ -80,6 +80,9 @@ class Channel {
   // For these two, the caller guarantees that the channel is open. `frames` come from append_frame().
   void write(ByteView frames);
   void change_key(const TlsIdentity& next);
+  // A server says with TLS's close_notify that it ends the connection for want of room. Send nothing after it.
+  void turn_away();
+  bool was_turned_away() const { return has_close_notify_; }
 
   struct Frame {
     ByteView bytes;  // aligned to 8 bytes; valid until the next call of arrived() or next_frame()
@@ -123,7 +126,7 @@ class Channel {
   TransportPublicKey claimed_, proven_;
   Signature proof_;  // the signature that came with `claimed_`, while that differs from `proven_`
   int handshake_messages_ = 0, handshake_records_ = 0, key_changes_ = 0;
-  bool has_other_wire_version_ = false;
+  bool has_other_wire_version_ = false, has_close_notify_ = false;
 
   ByteView arriving_;  // the received bytes that OpenSSL has not read yet; set only during arrived()
   std::size_t reads_ = 0;

@@ -2,6 +2,7 @@
 // explains them.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 
 namespace breakwater {
@@ -9,13 +10,27 @@ namespace breakwater {
 struct ConnectionLimits {
   std::size_t admitted;          // connections of all admitted keys together
   std::size_t per_key;           // connections of one key
-  std::size_t handshakes;        // unfinished handshakes of each kind: queued for members, queued for others, running
+  std::size_t unauthenticated;   // all other connections; they may also use the places that admitted keys leave free
+  std::size_t handshakes;        // those of them whose handshake runs, and anonymous peers
   std::size_t handshakes_per_s;  // for members' addresses, and as many again for all others; each takes 0.7 ms
 };
 // One key may have many connections, because all processes of a client share its key.
-inline constexpr ConnectionLimits kClientConnectionLimits{2048, 64, 512, 256};
+inline constexpr ConnectionLimits kClientConnectionLimits{2048, 64, 1536, 512, 256};
+// A replica needs so many descriptors for those limits. The reserve is for its peers, its store and its log.
+inline constexpr std::size_t kReservedDescriptors = 512;
+inline constexpr std::size_t kDescriptorsOfReplica =
+    kReservedDescriptors + kClientConnectionLimits.unauthenticated * 8 / 3;
+// Returns the limits of the client port, lowered for a process that may open fewer.
+constexpr ConnectionLimits client_connection_limits(std::size_t descriptors) {
+  const std::size_t free = std::max(descriptors, kReservedDescriptors + 64) - kReservedDescriptors;
+  ConnectionLimits limits = kClientConnectionLimits;
+  limits.unauthenticated = std::min(limits.unauthenticated, free * 3 / 8);
+  limits.admitted = std::min(limits.admitted, free - limits.unauthenticated);
+  return limits;
+}
+
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
-inline constexpr ConnectionLimits kReplicaConnectionLimits{128, 2, 64, 32};
+inline constexpr ConnectionLimits kReplicaConnectionLimits{128, 2, 192, 64, 32};
 
 // Key changes reach no token bucket, so one connection may carry only so many. A correct peer sends one for each
 // reconfiguration, and then connects again.

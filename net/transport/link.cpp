@@ -4,32 +4,31 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-
-#include "net/transport/limits.hpp"
+#include <system_error>
 
 namespace breakwater {
 
-Link::Link(const Shared& shared, Endpoint endpoint, Peer peer)
+Link::Link(std::unique_ptr<Connector> socket, const Shared& shared, Endpoint endpoint, Peer peer)
     : shared_(shared),
       endpoint_(std::move(endpoint)),
       peer_(std::move(peer)),
-      socket_(shared.context, shared.limits, shared.socket),
+      socket_(std::move(socket)),
       buffer_(shared.counters) {
   buffer_.unread = peer_.unread;
-  socket_.prepare_to_connect(shared.context);
 }
 
-std::expected<std::unique_ptr<Link>, TransportError> Link::open(const Shared& shared, Peer peer) {
+std::expected<std::unique_ptr<Link>, TransportError> Link::open(
+    const std::function<std::unique_ptr<Connector>()>& make_socket, const Shared& shared, Peer peer) {
   const std::optional<Endpoint> endpoint = parse_endpoint(peer.endpoint);
   if (!endpoint) {
     return std::unexpected(TransportError{fmt::format(
         "cannot connect to {}; give it as tcp://host:port, with the host and port of cluster.toml", peer.endpoint)});
   }
   try {
-    std::unique_ptr<Link> link(new Link(shared, *endpoint, std::move(peer)));
+    std::unique_ptr<Link> link(new Link(make_socket(), shared, *endpoint, std::move(peer)));
     link->connect(Clock::now());
     return link;
-  } catch (const zmq::error_t& error) {
+  } catch (const std::system_error& error) {
     return std::unexpected(setup_error(error));
   }
 }
@@ -43,91 +42,123 @@ void Link::connect(Clock::time_point now) {
   addresses_ = shared_.resolver.resolve(endpoint_.host, now);
   until_ = std::max(now + kLookupInterval, suspended_until_);
   if (addresses_.empty() || now < suspended_until_) return;
-  is_waiting_ = false;
-  until_ = now + std::min(kConnectTimeout,
-                          addresses_.size() == 1 ? kConnectTimeout : kFirstConnectTimeout * (1 << failures_));
-  if (!socket_.connect(tcp_endpoint(addresses_[attempt_ % addresses_.size()], endpoint_.port))) give_up();
+  state_ = State::opening;
+  until_ =
+      now + std::min(kConnectTimeout,
+                     addresses_.size() == 1 ? kConnectTimeout : kFirstConnectTimeout * (1 << std::min(failures_, 4)));
+  if (!socket_->connect(addresses_[attempt_ % addresses_.size()], endpoint_.port)) give_up();
 }
 
-// Schedules the next attempt, at an address that has worked if there is one. Pauses grow, also after a peer's hang-up.
+// Schedules the next attempt, at an address that has worked if there is one.
 void Link::disconnect(Clock::time_point now) {
-  constexpr int kMaxPauseMs = 1000, kMaxSteps = 20, kFailuresPerStep = 3;
-  socket_.disconnect();
+  socket_->disconnect();
   if (channel_) overhead_ += channel_->take_last_overhead();
+  const bool is_replaced = std::exchange(state_, State::waiting) == State::replacing;
+  if (!is_replaced) failure_ = channel_ && channel_->was_turned_away() ? Failure::turned_away : Failure::ended;
+  const bool was_ignored = now - std::exchange(unanswered_since_, std::nullopt).value_or(now) >= kPollInterval;
   channel_.reset();
   buffer_.discard_refused_write();
-  const bool is_replaced = std::exchange(is_replaced_, false);
-  is_waiting_ = true;
-  has_failed_ = !is_replaced;
-  is_open_ = is_paused_ = has_unread_ = has_ended_ = false;
+  has_unread_ = false;
+
   until_ = now;
-  const std::optional<Clock::time_point> opened = std::exchange(opened_, std::nullopt);
-  if (is_replaced) return;
-  if (!opened && ++attempt_ % addresses_.size() != 0) return;
-  if (opened && now - *opened >= std::chrono::milliseconds(kMaxPauseMs)) failures_ = 0;
-  // The pause grows slowly, so that it adds little to the time that a peer needs to restart.
-  const int step_ms = shared_.limits.reconnect_ms;
-  until_ +=
-      std::chrono::milliseconds(std::max(step_ms, std::min(step_ms * (1 + failures_ / kFailuresPerStep), kMaxPauseMs)));
-  failures_ = std::min(failures_ + 1, (kMaxSteps - 1) * kFailuresPerStep);
+  const auto open_for = std::exchange(opened_, std::nullopt).transform([&](Clock::time_point at) { return now - at; });
+  if (is_replaced || (!open_for && !was_turned_away() && ++attempt_ % addresses_.size() != 0)) return;
+  until_ += next_pause(open_for, was_ignored);
+}
+
+// Pauses grow, also after a peer's hang-up. They grow slowly, so that they add little to the time that a peer needs to
+// restart. They double if the peer accepted the connection, but had no time for its handshake. After a refusal they are
+// long, and spread out, because each return displaces another client.
+Link::Clock::duration Link::next_pause(std::optional<Clock::duration> open_for, bool was_ignored) {
+  using namespace std::chrono_literals;
+  const std::chrono::milliseconds step(shared_.limits.reconnect_ms);
+  if (open_for >= 1s) failures_ = 0;
+  if (open_for >= 30s) refusals_ = 0;
+  if (was_turned_away()) {
+    constexpr int kMaxDoublings = 2;
+    const std::chrono::milliseconds pause = 1000ms * (1 << refusals_);
+    refusals_ = std::min(refusals_ + 1, kMaxDoublings);
+    return std::max(step, pause - std::chrono::milliseconds(random_u64() % (pause.count() / 2)));
+  }
+
+  constexpr int kMaxSteps = 20, kFailuresPerStep = 3;
+  const std::chrono::milliseconds pause = std::min(step * (1 + failures_ / kFailuresPerStep), 1000ms);
+  failures_ =
+      std::min(failures_ + (was_ignored ? failures_ + kFailuresPerStep : 1), (kMaxSteps - 1) * kFailuresPerStep);
+  return std::max(step, pause);
 }
 
 void Link::give_up() {
-  is_open_ = false;
-  is_paused_ = true;
+  if (state_ != State::replacing) state_ = State::closing;
   until_ = {};
 }
 
 void Link::replace() {
   if (!is_connected()) return;
-  is_replaced_ = true;
+  state_ = State::replacing;
   frames_wait_until_ = std::max(frames_wait_until_, Clock::now() + kDrainTime);
   give_up();
 }
 
 void Link::suspend(Clock::time_point time) {
   suspended_until_ = time;
-  if (!is_waiting_) give_up();
+  if (state_ != State::waiting) give_up();
+}
+
+bool Link::is_read() const {
+  return state_ <= State::opening || state_ == State::draining || (is_connected() && peer_.max_frame_bytes != 0);
 }
 
 void Link::maintain(Clock::time_point now) {
-  std::size_t cost = 0;
   // The owner watches the descriptors of a link that it reads, so skip the periodic poll and its six system calls.
   if (is_connected() && is_read()) next_poll_ = now + kPollInterval;
   const bool is_poll_due = now >= next_poll_;
   if (is_poll_due) {
     next_poll_ = now + kPollInterval;
-    socket_.wake();
-    if (has_ended_) give_up();
+    socket_->wake();
+    if (state_ == State::draining) give_up();
+    std::size_t cost = 0;
     if (peer_.max_frame_bytes == 0) receive(cost);  // only a key change may arrive here
   }
-  if ((is_poll_due || socket_.may_have_ended()) && socket_.has_ended() && !is_waiting_) {
-    has_ended_ = true;
-    socket_.wake();
-    if (!is_read()) give_up();
-  }
+  if ((is_poll_due || socket_->may_have_ended()) && socket_->has_ended()) on_end();
+  read_handshake();
+  if (now >= until_ && state_ != State::waiting) disconnect(now);
+  if (now >= due()) connect(now);
+  if (!is_connected() && now >= frames_wait_until_) buffer_.drop();
+}
+
+// A waiting link reads too, to clear its socket's signal.
+void Link::read_handshake() {
   std::optional<Channel::Frame> unwanted;
-  while (!is_open_ && !is_paused_ && cost < kBytesPerPoll && read(unwanted, cost)) {
+  for (std::size_t cost = 0; state_ <= State::opening && cost < kBytesPerPoll && read(unwanted, cost);) {
     if (const auto dropped = std::exchange(unwanted, std::nullopt)) overhead_ += kRecordCost + dropped->bytes.size();
   }
-  if (now >= until_ && !is_waiting_) disconnect(now);
-  if (now >= until_) connect(now);
-  if (!is_connected() && now >= frames_wait_until_) buffer_.drop();
+}
+
+void Link::on_end() {
+  if (state_ == State::waiting || state_ == State::replacing) return;
+  socket_->wake();
+  read_handshake();  // its last bytes may tell why it ends
+  failure_ = Failure::ended;
+  if (is_connected() && is_read()) state_ = State::draining;
+  else if (state_ != State::draining) give_up();
 }
 
 // --- keys
 
 void Link::check_peer() {
-  const bool was_open = is_open_;
-  is_open_ = peer_.accepts_any_key ? channel_->is_open() : channel_->is_from(peer_.key);
-  if (is_open_ || channel_->is_open() || channel_->is_broken()) has_met_other_keys_ = !is_open_;
-  if (channel_->is_broken()) return give_up();
-  if (is_open_) {
+  const bool is_expected = peer_.accepts_any_key ? channel_->is_open() : channel_->is_from(peer_.key);
+  if (is_expected || channel_->is_open() || channel_->is_broken()) has_met_other_keys_ = !is_expected;
+  if (channel_->is_broken() || (state_ == State::draining && !is_expected)) return give_up();
+  if (state_ == State::draining) return;
+
+  if (is_expected) {
+    state_ = State::open;
     until_ = Clock::time_point::max();
     if (!opened_) opened_ = Clock::now();
-    has_failed_ = false;
+    failure_ = Failure::none;
     was_ever_open_ = true;
-  } else if (was_open) {
+  } else if (std::exchange(state_, State::opening) == State::open) {
     until_ = Clock::now() + kDrainTime;
   }
 }
@@ -137,11 +168,9 @@ void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
   if (key == peer_.key && !has_new_identity) return;
   peer_.key = key;
   has_met_other_keys_ = false;
-  if (until_ == Clock::time_point()) return;  // give_up() was called
   if (has_new_identity) channel_->change_key(shared_.identity);
-  if (!buffer_.send_output(*channel_, socket_, route_)) return give_up();
-  is_paused_ = false;
-  socket_.wake();
+  if (!buffer_.send_output(*channel_, *socket_, route_)) return give_up();
+  socket_->wake();
   check_peer();
 }
 
@@ -154,9 +183,9 @@ bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
       frame = next;
       return true;
     }
-    const bool was_open = is_open_;
+    const bool was_open = is_connected();
     check_peer();
-    is_paused_ |= was_open && !is_open_;  // pause until renew() names the peer's new key
+    if (was_open && state_ == State::opening) state_ = State::paused;
     return true;
   }
   if (has_unread_) overhead_ += channel_->take_overhead();
@@ -165,38 +194,39 @@ bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
     give_up();
     return false;
   }
-  const std::optional<StreamSocket::Piece> piece = socket_.receive();
+  if (channel_ && channel_->was_turned_away()) {
+    give_up();
+    return false;
+  }
+  const std::optional<StreamSocket::Piece> piece = socket_->receive();
   if (piece) on_piece(*piece, cost);
-  else if (has_ended_) give_up();
+  else if (state_ == State::draining) give_up();
   return piece.has_value();
 }
 
 void Link::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   cost += kReadCost;
-  if (!is_waiting_ && !channel_ && piece.bytes.empty() && piece.route != route_) {
+  if (piece.kind == StreamSocket::Piece::Kind::end) return give_up();
+  if (piece.kind == StreamSocket::Piece::Kind::start) {
     route_ = piece.route;
-    tcp_ = socket_.connection_of_last_piece();
-    if (peer_.max_frame_bytes == 0) tcp_.discard_at_close();
+    unanswered_since_ = Clock::now();
     until_ = Clock::now() + std::chrono::milliseconds(shared_.limits.handshake_ms);
     const auto accepts = [this](const TransportPublicKey& key) { return peer_.accepts_any_key || key == peer_.key; };
     channel_.emplace(Channel::Role::client, shared_.identity, accepts, peer_.max_frame_bytes);
-  } else if (!channel_ || piece.route != route_) {
-    return;  // left-over bytes of an earlier connection
-  } else if (piece.bytes.empty()) {
-    return give_up();
   } else {
     const bool was_open = channel_->is_open();
     cost += channel_->arrived(piece.bytes);
     has_unread_ = true;
+    unanswered_since_.reset();
     if (channel_->is_broken()) ++(was_open ? shared_.counters.malformed_frames : shared_.counters.refused_handshakes);
     if (!was_open || channel_->is_broken()) check_peer();
   }
-  if (!buffer_.send_output(*channel_, socket_, route_)) give_up();
+  if (!buffer_.send_output(*channel_, *socket_, route_)) give_up();
 }
 
 std::optional<Channel::Frame> Link::receive(std::size_t& cost) {
   std::optional<Channel::Frame> frame;
-  while (is_open_ && !frame && cost < kBytesPerPoll && read(frame, cost)) {
+  while ((is_connected() || state_ == State::draining) && !frame && cost < kBytesPerPoll && read(frame, cost)) {
   }
   return frame;
 }
@@ -215,7 +245,7 @@ void Link::send(ByteView frame, std::uint32_t settings_checksum) {
 }
 
 void Link::flush() {
-  if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, socket_, route_);
+  if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, *socket_, route_);
 }
 
 ReceiveOverhead take_overhead_of(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {
@@ -226,10 +256,10 @@ ReceiveOverhead take_overhead_of(const std::map<ReplicaId, std::unique_ptr<Link>
   return overhead;
 }
 
-ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {
-  ReplicaSet open;
-  for (const auto& [id, link] : links) open.set(id.value, link->is_connected());
-  return open;
+ReplicaSet peers_whose_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links, bool (Link::*is_so)() const) {
+  ReplicaSet peers;
+  for (const auto& [id, link] : links) peers.set(id.value, std::invoke(is_so, link));
+  return peers;
 }
 
 std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {

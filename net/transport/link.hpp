@@ -12,12 +12,10 @@ class Link {
   using Clock = std::chrono::steady_clock;
   // What the links of one transport share. All of it must outlive them.
   struct Shared {
-    zmq::context_t& context;
     Resolver& resolver;
     const TlsIdentity& identity;
     const TransportLimits& limits;
     TransportCounters& counters;
-    StreamSocket::Options socket;
   };
   struct Peer {
     std::string endpoint;
@@ -27,19 +25,26 @@ class Link {
     std::shared_ptr<UnreadBytes> unread = nullptr;
   };
   // Makes a link and starts its first connection. Fails for a malformed endpoint, or a lack of descriptors.
-  static std::expected<std::unique_ptr<Link>, TransportError> open(const Shared& shared, Peer peer);
+  static std::expected<std::unique_ptr<Link>, TransportError> open(
+      const std::function<std::unique_ptr<Connector>()>& make_socket, const Shared& shared, Peer peer);
 
   // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kPollInterval.
   void maintain(Clock::time_point now);
-  Clock::time_point due() const { return until_; }
+  Clock::time_point due() const { return stays_away() ? Clock::time_point::max() : until_; }
   // True if the owner should watch for input. An open link that only sends is read at intervals, to save system calls.
-  bool is_read() const { return !is_paused_ && (!is_open_ || peer_.max_frame_bytes != 0); }
+  bool is_read() const;
   // True if maintain() or receive() may have something to do.
-  bool has_work() const { return socket_.may_have_ended() || (is_read() && (has_unread_ || socket_.may_have_input())); }
+  bool has_work() const {
+    return socket_->may_have_ended() || (is_read() && (has_unread_ || socket_->may_have_input()));
+  }
   // True while the peer has proved the expected key, and the connection has not ended.
-  bool is_connected() const { return is_open_ && !has_ended_; }
+  bool is_connected() const { return state_ == State::open; }
   // True from the end of a connection, or of an attempt to make one, until the next is open.
-  bool is_closed() const { return has_ended_ || has_failed_; }
+  bool is_closed() const { return failure_ != Failure::none; }
+  // Like is_closed(), but only if the peer has ended the connection because it has too many.
+  bool was_turned_away() const { return failure_ == Failure::turned_away; }
+  // An idle link that was turned away makes no new connection, because that would displace another client.
+  void set_idle(bool is_idle) { is_idle_ = is_idle; }
   // True from a handshake or a key change that leaves the link shut, until it opens or expects another key.
   bool has_met_other_keys() const { return has_met_other_keys_; }
   bool was_ever_open() const { return was_ever_open_; }
@@ -57,7 +62,7 @@ class Link {
   bool has_overhead() const { return overhead_ > 0; }
 
   // True if the handshake is over, so that the connection can go on under other keys.
-  bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
+  bool can_change_keys() const { return channel_ && channel_->is_open() && state_ < State::draining; }
   // Drops the queued frames, and from now on expects the peer to have `key`. If `has_new_identity`, the link proves our
   // new key to the peer. The caller guarantees can_change_keys(), unless both keys stay the same.
   void renew(const TransportPublicKey& key, bool has_new_identity);
@@ -67,13 +72,28 @@ class Link {
   void replace();
 
   std::optional<std::chrono::microseconds> round_trip() const {
-    return is_connected() ? tcp_.round_trip() : std::nullopt;
+    return is_connected() ? socket_->round_trip() : std::nullopt;
   }
   const std::vector<std::string>& addresses() const { return addresses_; }  // the peer's, from the last name lookup
-  StreamSocket& socket() { return socket_; }
+  Connector& socket() { return *socket_; }
 
  private:
-  Link(const Shared& shared, Endpoint endpoint, Peer peer);
+  enum class State : std::uint8_t {
+    waiting,  // no attempt is running; the next begins at `until_`
+    opening,  // the peer must prove the expected key by `until_`
+    open,
+    paused,     // the peer has changed its key before we did; nothing is read until renew() names that key
+    draining,   // the peer has closed; its last frames may be read until the next poll
+    closing,    // maintain() disconnects
+    replacing,  // the same, but it connects again at once
+  };
+  enum class Failure : std::uint8_t { none, ended, turned_away };  // since the link was last open
+
+  Link(std::unique_ptr<Connector> socket, const Shared& shared, Endpoint endpoint, Peer peer);
+  bool stays_away() const { return state_ == State::waiting && was_turned_away() && is_idle_; }
+  Clock::duration next_pause(std::optional<Clock::duration> open_for, bool was_ignored);
+  void read_handshake();
+  void on_end();
   void connect(Clock::time_point now);
   void disconnect(Clock::time_point now);
   bool read(std::optional<Channel::Frame>& frame, std::size_t& cost);
@@ -84,34 +104,28 @@ class Link {
   const Shared shared_;
   const Endpoint endpoint_;
   Peer peer_;
-  StreamSocket socket_;
+  const std::unique_ptr<Connector> socket_;
   SendBuffer buffer_;
   std::vector<std::string> addresses_;
   std::size_t attempt_ = 0;  // selects the address
-  int failures_ = 0;         // how many rounds over all addresses have failed in a row
+  int failures_ = 0;         // grows with each failed round over all addresses, and sets the pause
+  int refusals_ = 0;         // how often it was turned away in a row
 
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
-  TcpConnection tcp_;
-  bool is_waiting_ = true;   // no connection attempt is running; the next begins at `until_`
-  bool is_open_ = false;     // the peer has proved the expected key
-  bool is_paused_ = false;   // nothing is read: the peer changed its key before we did, or the link is about to close
-  bool has_unread_ = false;  // the channel may hold frames
-  bool has_ended_ = false;   // the peer has closed; disconnect after the unread frames, or at the next poll
-  bool has_failed_ = false;  // the link has disconnected, and has not been open since
-  bool was_ever_open_ = false;
-  bool has_met_other_keys_ = false;
-  bool is_replaced_ = false;  // replace() has ended the connection, and disconnect() has yet to run
+  State state_ = State::waiting;
+  Failure failure_ = Failure::none;
+  std::optional<Clock::time_point> unanswered_since_;  // the connection began then, and has brought no byte
+  bool has_unread_ = false;                            // the channel may hold frames
+  bool was_ever_open_ = false, has_met_other_keys_ = false, is_idle_ = false;
   std::optional<Clock::time_point> opened_;
-  Clock::time_point until_;  // when the next attempt begins, or when a connection that is not open times out
-  Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
+  Clock::time_point until_, next_poll_, suspended_until_, frames_wait_until_;
   std::size_t overhead_ = 0;
 };
 
 // Takes the overhead of each link.
 ReceiveOverhead take_overhead_of(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
-// Returns the replicas whose link is_connected().
-ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
+ReplicaSet peers_whose_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links, bool (Link::*is_so)() const);
 // Returns the replicas whose link has_other_wire_version().
 std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 

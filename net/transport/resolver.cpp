@@ -1,5 +1,6 @@
 #include "net/transport/resolver.hpp"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netdb.h>
 
@@ -8,7 +9,6 @@
 
 #include "core/text/whole_number.hpp"
 #include "net/transport/detached_call.hpp"
-#include "net/transport/tcp_connection.hpp"
 #include "net/transport/transport.hpp"
 
 namespace breakwater {
@@ -47,6 +47,17 @@ std::optional<Endpoint> parse_endpoint(const std::string& text) {
   Endpoint endpoint{text.substr(kScheme.size(), colon - kScheme.size()), static_cast<std::uint16_t>(port)};
   std::erase_if(endpoint.host, [](char c) { return c == '[' || c == ']'; });
   return endpoint;
+}
+
+std::string address_of(std::string_view host) { return whole_address_of(host).substr(0, 8); }
+
+std::string whole_address_of(std::string_view host) {
+  const std::string text(host.substr(0, host.find('%')));  // an interface name follows %
+  in6_addr address{};
+  const auto* const bytes = reinterpret_cast<const char*>(&address);
+  if (::inet_pton(AF_INET, text.c_str(), &address) == 1) return {bytes, 4};
+  if (::inet_pton(AF_INET6, text.c_str(), &address) != 1) return {};
+  return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 16);
 }
 
 std::vector<std::string> look_up_host(const std::string& host) {

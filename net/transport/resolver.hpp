@@ -19,14 +19,20 @@ struct Endpoint {
 // The reverse of tcp_endpoint(). Returns nothing for other text.
 std::optional<Endpoint> parse_endpoint(const std::string& text);
 
+// Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
+// host has millions of IPv6 addresses). The result is empty if `host` is neither.
+std::string address_of(std::string_view host);
+// Like address_of(), but with all 16 bytes of an IPv6 address. It tells a member from other hosts in its network.
+std::string whole_address_of(std::string_view host);
+
 // Returns the addresses of a host in both families, in the order that the system prefers; none if it is unknown. For a
 // name other than `localhost`, this may block for a long time. Any thread.
 std::vector<std::string> look_up_host(const std::string& host);
 // Returns the addresses that look_up_host() has last found in this process. It never blocks. Any thread.
 std::vector<std::string> known_addresses(const std::string& host);
 
-// Looks up host names in the background, so that a slow lookup never delays a connection to another host; ZeroMQ gets
-// only addresses. Each name has one lookup at a time, on a detached thread. One calling thread.
+// Looks up host names in the background, so that a slow lookup never delays a connection to another host.
+// Each name has one lookup at a time, on a detached thread. One calling thread.
 class Resolver {
  public:
   using Clock = std::chrono::steady_clock;

@@ -1,30 +1,8 @@
 #include "net/transport/send_buffer.hpp"
 
 #include "core/mutant.hpp"
-#include "net/transport/limits.hpp"
 
 namespace breakwater {
-
-namespace {
-
-// The bytes of one write. ZeroMQ frees them on the I/O thread once they are written, or on any thread if it drops them.
-struct OutgoingBytes {
-  Bytes bytes;
-  std::shared_ptr<UnreadBytes> unread;
-  std::size_t cost() const { return bytes.size() + kReadCost; }  // with the overhead of ZeroMQ and the allocator
-};
-
-zmq::message_t outgoing_message(Bytes bytes, std::shared_ptr<UnreadBytes> unread) {
-  auto* const outgoing = new OutgoingBytes{std::move(bytes), std::move(unread)};
-  if (outgoing->unread != nullptr) outgoing->unread->add(outgoing->cost());
-  const auto release = [](void*, void* hint) {
-    const std::unique_ptr<OutgoingBytes> written(static_cast<OutgoingBytes*>(hint));
-    if (written->unread != nullptr) written->unread->remove(written->cost());
-  };
-  return {outgoing->bytes.data(), outgoing->bytes.size(), release, outgoing};
-}
-
-}  // namespace
 
 bool UnreadBytes::has_capacity(std::size_t bytes) const {
   const std::size_t own = own_ + bytes, used = budget_->used + bytes;
@@ -44,14 +22,15 @@ void SendBuffer::add(ByteView frame, std::uint32_t settings_checksum) {
 }
 
 bool SendBuffer::send_refused_write(StreamSocket& socket, StreamSocket::Route route) {
-  return refused_.empty() || socket.send(route, refused_);
+  if (refused_ && socket.send(route, *refused_)) refused_.reset();
+  return !refused_;
 }
 
 void SendBuffer::flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
   if (frames_ == 0 || !send_refused_write(socket, route)) return drop();
   channel.write(bytes_);
   if (!channel.has_output()) return drop();  // the channel has broken
-  zmq::message_t write = outgoing_message(channel.take_output(), unread);
+  Write write(channel.take_output(), unread);
   if (!socket.send(route, write)) refused_ = std::move(write);
   ++counters_.writes;
   counters_.frames_out += frames_;
@@ -61,7 +40,7 @@ void SendBuffer::flush(Channel& channel, StreamSocket& socket, StreamSocket::Rou
 
 bool SendBuffer::send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
   if (!channel.has_output()) return true;
-  zmq::message_t write = outgoing_message(channel.take_output(), nullptr);
+  Write write(channel.take_output(), nullptr);
   return send_refused_write(socket, route) && socket.send(route, write);
 }
 

@@ -1,10 +1,10 @@
-// A ZeroMQ STREAM socket. It carries the bytes of TCP connections without interpreting them. Internal to net/.
+// Sockets that carry the bytes of TCP connections without interpreting them. Internal to net/.
+//
+// Clients and the client port use plain sockets (tcp_connector.hpp, server/tcp_acceptor.hpp). Members reach each other
+// through ZeroMQ (server/zmq_sockets.hpp). TLS, frames and all limits lie above these interfaces.
 #pragma once
 
-#include <zmq.hpp>
-
-#include "net/transport/tcp_connection.hpp"
-#include "net/transport/transport.hpp"
+#include "net/transport/unread_bytes.hpp"
 
 namespace breakwater {
 
@@ -14,82 +14,79 @@ inline constexpr std::chrono::milliseconds kPollInterval{100};
 // read what was sent, or prove its next key.
 inline constexpr std::chrono::seconds kDrainTime{1};
 
+// For every connection. One whose bytes are not acknowledged is closed, so that a healed partition does not wait for
+// TCP's back-off.
+inline constexpr int kUnacknowledgedMs = 10000, kKeepAliveIdleS = 10, kKeepAliveIntervalS = 5, kKeepAliveProbes = 3;
+inline constexpr int kMinHighWaterMark = 4;  // a handshake must fit
+
 // Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
 std::optional<TransportError> limits_error(const TransportLimits& limits);
-// Explains an exception from the constructor of a socket, a context or a TlsIdentity.
+// Explains an exception from the constructor of a socket or a TlsIdentity.
 TransportError setup_error(const std::exception& error);
 
-// Returns a context whose threads run already. ZeroMQ can abort while it starts them, so this first checks that the
-// process has descriptors to spare. Throws std::system_error or zmq::error_t.
-zmq::context_t start_context(int io_threads);
-
-// Only listen() may block. One thread. The constructor throws zmq::error_t; `context` must outlive it.
+// No function blocks. One thread. The constructors throw std::system_error.
 class StreamSocket {
  public:
-  using Route = std::uint32_t;  // ZeroMQ's number of a connection
-  struct Options {
-    int pieces_ahead;         // how many 8 KiB pieces ZeroMQ reads ahead per connection; it drops none
-    int kernel_buffer;        // bytes per connection and direction; Linux doubles it; -1: automatic
-    std::uint64_t io_thread;  // which of ZeroMQ's I/O threads to use, as a bit mask
-  };
-  // Between replicas, ZeroMQ reads a whole batch ahead. Client connections get less, as there may be thousands.
-  static constexpr Options kForReplicas{128, -1, 1}, kForClients{8, 256 * 1024, 2};
-  StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
-  ~StreamSocket();
+  using Clock = std::chrono::steady_clock;
+  virtual ~StreamSocket() = default;
 
-  // Listens at `endpoint` (see ReplicaTransportConfig::bind_replicas), unless the socket listens already. While the
-  // port is in use, it retries for `timeout`.
-  std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds timeout = {});
-  // True if the socket listens, and not at `endpoint`.
-  bool listens_elsewhere(const std::string& endpoint) const { return !bound_.empty() && endpoint != asked_; }
-  // ZeroMQ also closes the listener's connections, and does not report their end.
-  void stop_listening();
-
-  // Prepares the socket for one outgoing connection at a time. Call it once. Throws zmq::error_t.
-  void prepare_to_connect(zmq::context_t& context);
-  // Makes one attempt to connect. The host in `endpoint` must be an IP address, not a name.
-  bool connect(const std::string& endpoint);
-  void disconnect();
-  // True if the connection from connect() has ended or failed since the last call.
-  bool has_ended();
-
-  // Up to 8 KiB, valid until the next call. An empty piece marks the start or the end of a connection. ZeroMQ does not
-  // report every end.
+  using Route = std::uint64_t;  // names one connection of this socket
   struct Piece {
+    enum class Kind : std::uint8_t { start, bytes, end };
+    Kind kind;
     Route route;
-    ByteView bytes;
+    ByteView bytes = {};  // valid until the next call; at a listener's `start`, the peer's address as text, or empty
   };
-  std::optional<Piece> receive();
-  std::string_view host_of_last_piece();  // empty when the peer was gone at once
-  TcpConnection connection_of_last_piece();
+  virtual std::optional<Piece> receive() = 0;
+  // Takes `write`. If the connection is gone, or has `high_water_mark` writes queued, returns false and leaves it
+  // intact.
+  virtual bool send(Route route, Write& write) = 0;
 
-  // Sends `bytes`, which must not be empty. If the connection is gone or full, returns false and leaves `bytes` intact.
-  bool send(Route route, zmq::message_t& bytes);
-
-  // A descriptor to poll, and whether input may be pending. ZeroMQ signals only once, and a send may consume the
-  // signal, so wait only while `is_set` is false. The flag saves the two system calls of reading an empty socket.
+  // A descriptor to poll, and whether input may be pending. Wait only while the flag is false, because ZeroMQ signals
+  // only once. The flag also saves the system calls of reading an empty socket.
   struct Signal {
-    int descriptor;
+    int descriptor = -1;
     bool is_set = true;  // the caller sets it when the descriptor is readable
   };
   Signal& input_signal() { return input_; }
   void wake() { input_.is_set = true; }
-  bool may_have_input() const { return input_.is_set; }
+  virtual bool may_have_input() const { return input_.is_set; }
+
+ protected:
+  Signal input_;
+};
+
+// Has one outgoing connection at a time.
+class Connector : public StreamSocket {
+ public:
+  // Makes one attempt to connect to an IP address. It fails at once, or later by has_ended().
+  virtual bool connect(const std::string& address, std::uint16_t port) = 0;
+  virtual void disconnect() = 0;
+  // True if the connection has ended or failed since the last call. receive() may still have its last bytes.
+  virtual bool has_ended() = 0;
   // The signal for has_ended(), used like input_signal().
   Signal& end_signal() { return end_; }
   bool may_have_ended() const { return end_.is_set; }
+  // The round-trip time, as the kernel has smoothed it, if this kind of socket tells it.
+  virtual std::optional<std::chrono::microseconds> round_trip() const { return std::nullopt; }
 
- private:
-  int bind(const std::string& endpoint, std::chrono::milliseconds timeout);
+ protected:
+  Signal end_;
+};
 
-  zmq::socket_t socket_;
-  zmq::socket_t events_;
-  Signal input_, end_{-1};
-  std::string asked_, port_;                  // the endpoint given to listen() or connect(); a listener's port
-  std::map<std::string, std::string> bound_;  // each bound endpoint, mapped to ZeroMQ's own name for it
-  std::string abandoned_;                     // the endpoint of the previous connect(), unless it was `asked_`
-  bool listens_ = false;                      // listen() has bound all addresses
-  zmq::message_t piece_;
+// Has the connections of a listening port. When one closes, the kernel drops its unsent bytes, so it holds no memory.
+class Acceptor : public StreamSocket {
+ public:
+  // Also listens at this IP address, or at every interface for `*`. Returns 0, or the number of the error.
+  virtual int bind(const std::string& address, std::uint16_t port) = 0;
+  // Frees all addresses. The caller has closed all connections.
+  virtual void unbind() = 0;
+  // Ends the connection. The caller ignores any later piece of it.
+  virtual void close(Route route) = 0;
+  // A connection gets one piece of 8 KiB in each turn. This gives it another, if it has more bytes.
+  virtual void read_on(Route) {}
+  // Call it after the pieces of each turn, and at least every kPollInterval.
+  virtual void maintain(Clock::time_point now) = 0;
 };
 
 }  // namespace breakwater

@@ -114,9 +114,10 @@ struct ReplicaTransportConfig {
 
 // A replica's connections: a listener for replicas, a listener for clients, and a link to each peer.
 //
-// One thread at a time calls it, and handlers run on that thread. It owns two I/O threads. Sends never block, and copy
-// the frame. Frames for one receiver are written together: when enough have gathered, or at the next flush() or
-// poll(). Handshakes and reconnects advance only inside poll(), so call it well within `handshake_ms`.
+// One thread at a time calls it, and handlers run on that thread. It owns an I/O thread for the peers. Sends never
+// block, and copy the frame. Frames for one receiver are written together: when enough have gathered, or at the next
+// flush() or poll(). Handshakes, reconnects and long replies advance only inside poll(), so call it well within
+// `handshake_ms`.
 class ReplicaTransport {
  public:
   // Starts connecting to the peers, but does not listen yet. Use it if there is much work before the first poll(), so
@@ -152,7 +153,7 @@ class ReplicaTransport {
   // closed_links() only if the new attempt fails. The transport never does this by itself; see LinkWatch.
   virtual void replace_link(ReplicaId peer) = 0;
 
-  // Hands all queued frames to the I/O threads, without waiting. Call it before you block anywhere but in poll().
+  // Writes all queued frames without waiting, those for peers first. Call it before you block anywhere but in poll().
   virtual void flush() = 0;
 
   // Each handler gets one frame. The sender is authenticated, but the content may be hostile. `frame` is aligned to 8
@@ -192,11 +193,11 @@ class ReplicaTransport {
   virtual ReplicaSet closed_links() const = 0;
 };
 
-// The I/O thread and the name resolver of client transports. Several transports may share one, and keep it alive. One
+// What client transports wait on, and their name resolver. Several transports may share one, and keep it alive. One
 // thread at a time may use all the transports that share it.
 class ClientIo;
 
-// Throws std::system_error or zmq::error_t if the process has no free descriptor.
+// Throws std::system_error if the process has no free descriptor.
 std::shared_ptr<ClientIo> make_client_io();
 // Makes the current ClientTransport::wait_any() on `io` return, or else the next one. Never blocks; any thread.
 void interrupt_wait(ClientIo& io);
@@ -222,7 +223,7 @@ struct ClientTransportConfig {
 //
 // One thread at a time calls it (see ClientIo), and the handler runs on that thread. Sends never block, and copy the
 // frame. Frames for one replica are written together: when enough have gathered, or at the next wait_any() or
-// poll(). Handshakes and reconnects advance only in those two calls.
+// poll(). Handshakes, reconnects and long writes advance only in those two calls.
 class ClientTransport {
  public:
   // Starts connecting, and returns at once. Fails for invalid limits, a malformed endpoint, or a lack of descriptors. A
@@ -266,6 +267,10 @@ class ClientTransport {
   virtual ReplicaSet with_other_keys() const { return {}; }
   // The connected servers whose program has another wire version (net/codec/frame.hpp).
   virtual std::set<ReplicaId> with_other_wire_version() const { return {}; }
+  // Those of closed_links() that have ended the connection because they have too many, or too many of our key.
+  virtual ReplicaSet turned_away() const { return {}; }
+  // While a transport is idle, it does not connect again to those servers.
+  virtual void set_idle(bool) {}
 };
 
 // Opens a client's connections: ClientTransport::open() in a process, or those of a simulated network.

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "net/transport/tcp_connection.hpp"
+#include "net/transport/resolver.hpp"
 #include "store/files/file_descriptor.hpp"
 
 namespace breakwater {

@@ -54,6 +54,15 @@ bool reaches_quorum(GroupClient& client) { return client.links().open_links().co
 
 }  // namespace
 
+// It takes more than f replicas, so that liars cannot hide an outage, and with them there must be a quorum.
+ErrorCode cause_of_silence(const GroupClient& client) {
+  const ReplicaSet refusing = client.links().transport().turned_away(), open = client.links().open_links();
+  const Quorums quorums = client.quorums();
+  const bool is_turned_away =
+      refusing.count() >= quorums.weak && open.count() < quorums.quorum && (refusing | open).count() >= quorums.quorum;
+  return is_turned_away ? ErrorCode::too_many_connections : ErrorCode::no_quorum;
+}
+
 CallQueue::Ended::Ended(Attempt&& attempt, Client::Answer outcome)
     : done(std::move(attempt.done)), answer(std::move(outcome)) {
   answer.call = std::move(attempt.call);
@@ -160,7 +169,7 @@ bool CallQueue::send_bundle(GroupClient& client, Clock::time_point now) {
   const auto entry = in_flight_.insert(in_flight_.end(), std::move(bundle));
   const CongestionWindow::Sent sent = window_.sent(commands.size(), now);
   client.submit(std::move(commands), now, left, [this, &client, entry, sent](RequestOutcome outcome) {
-    on_outcome(std::move(*entry), sent, std::move(outcome), client.chain());
+    on_outcome(std::move(*entry), sent, std::move(outcome), client);
     in_flight_.erase(entry);
   });
   return true;
@@ -170,15 +179,16 @@ bool CallQueue::send_bundle(GroupClient& client, Clock::time_point now) {
 
 // Gives each call of the bundle its answer. The GroupClient calls this, so it leaves the queue to settle().
 void CallQueue::on_outcome(Bundle bundle, const CongestionWindow::Sent& sent, RequestOutcome outcome,
-                           const Chain& chain) {
+                           const GroupClient& client) {
   using enum Client::Status;
   ended_requests_.push_back({sent, bundle.size(), outcome.status.has_value(), outcome.latency});
   std::size_t commands = 0;
   for (const Attempt& attempt : bundle) commands += attempt.commands.size();
   if (outcome.status == ReplyStatus::key_refused) return end_all(std::move(bundle), {not_sent, ErrorCode::no_key});
   if (outcome.status != ReplyStatus::executed || outcome.results.size() != commands)
-    return end_all(std::move(bundle), {outcome.number.value == 0 ? not_sent : unknown, ErrorCode::no_quorum});
+    return end_all(std::move(bundle), {outcome.number.value == 0 ? not_sent : unknown, cause_of_silence(client)});
 
+  const Chain& chain = client.chain();
   const Bytes receipt = outcome.receipt
                             ? with_reconfigurations(chain, chain.of_slot(outcome.sequence), encode(*outcome.receipt))
                             : Bytes();
@@ -199,7 +209,7 @@ void CallQueue::end_all(Bundle bundle, const Client::Answer& answer) {
 
 std::vector<CallQueue::Ended> CallQueue::take_answers(GroupClient& client, Clock::time_point now) {
   // This comes first, while the congestion window is still as full as it was when the calls waited for it.
-  refuse_late_calls(has_quorum(client, now), now);
+  refuse_late_calls(client, now);
   settle(now);
   if (has_quorum(client, now)) had_quorum_at_ = now;
   if (!reaches_quorum(client)) probe_through_relay(client, now);
@@ -232,7 +242,7 @@ void CallQueue::note_answer(const EndedRequest& request, bool is_last, Clock::ti
 }
 
 // Refuses the calls that were queued too long. It must look at every call, so it runs only once in kMaxSleep.
-void CallQueue::refuse_late_calls(bool has_quorum, Clock::time_point now) {
+void CallQueue::refuse_late_calls(GroupClient& client, Clock::time_point now) {
   using enum Client::Status;
   if (now < next_refusals_) return;
   next_refusals_ = now + kMaxSleep;
@@ -243,9 +253,9 @@ void CallQueue::refuse_late_calls(bool has_quorum, Clock::time_point now) {
   };
   for (Attempt& attempt : waiting_) {
     if (!is_late(attempt)) continue;
-    const bool group_answers = has_quorum && last_answered_ > attempt.since;
+    const bool group_answers = has_quorum(client, now) && last_answered_ > attempt.since;
     ended_.emplace_back(std::move(attempt),
-                        Client::Answer{not_sent, group_answers ? ErrorCode::overloaded : ErrorCode::no_quorum});
+                        Client::Answer{not_sent, group_answers ? ErrorCode::overloaded : cause_of_silence(client)});
   }
   std::erase_if(waiting_, is_late);  // an attempt keeps its times when it is moved from
 }

@@ -12,6 +12,9 @@
 
 namespace breakwater {
 
+// The code for a call that has got no answer in time: no_quorum or too_many_connections.
+ErrorCode cause_of_silence(const GroupClient& client);
+
 // Calls wait here, and go to a GroupClient in bundles: several calls in one request. A header command before a call's
 // own commands carries its idempotency key and its deadline. One round of a driver is:
 //
@@ -97,11 +100,11 @@ class CallQueue {
   };
 
   Bundle take_bundle();
-  void on_outcome(Bundle bundle, const CongestionWindow::Sent& sent, RequestOutcome outcome, const Chain& chain);
+  void on_outcome(Bundle bundle, const CongestionWindow::Sent& sent, RequestOutcome outcome, const GroupClient& client);
   void settle(Clock::time_point now);
   void note_answer(const EndedRequest& request, bool is_last, Clock::time_point now);
   void probe_through_relay(GroupClient& client, Clock::time_point now);
-  void refuse_late_calls(bool has_quorum, Clock::time_point now);
+  void refuse_late_calls(GroupClient& client, Clock::time_point now);
   void end_all(Bundle bundle, const Client::Answer& answer);
 
   const Options options_;

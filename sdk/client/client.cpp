@@ -1,6 +1,7 @@
 // Implements Client (breakwater/client.hpp): the thread, the files and the clocks around a CallQueue.
 #include "breakwater/client.hpp"
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,6 +25,13 @@ namespace breakwater {
 namespace {
 
 thread_local bool is_in_callback = false;  // this thread is running a callback of some Client
+
+// Returns a number that differs from that of each ancestor of this process. Unlike getpid(), it is no system call.
+std::uint64_t fork_depth() {
+  static constinit std::uint64_t depth = 0;  // it changes only while the process has one thread
+  [[maybe_unused]] static const int kRegistered = ::pthread_atfork(nullptr, nullptr, [] { ++depth; });
+  return depth;
+}
 
 void complete(CallQueue::Ended ended) {
   const bool was_in_callback = std::exchange(is_in_callback, true);
@@ -76,9 +84,10 @@ class Client::Inner {
 
   // fork(2) copies only the calling thread. So a child lacks the client's thread, and its mutexes may be locked for
   // ever.
-  bool is_inherited() const { return ::getpid() != process_; }
+  bool is_inherited() const { return fork_depth() != fork_depth_; }
 
   std::chrono::milliseconds timeout() const { return options_.timeout; }
+  ErrorCode cause_of_timeout() const { return cause_of_silence_; }
 
   Call new_call(std::chrono::milliseconds timeout) {
     // The keys that are in store belong to the parent, and a child may give its call to a client of its own.
@@ -94,7 +103,7 @@ class Client::Inner {
     Answer answer{};
     const Clock::time_point end = Clock::now() + options_.timeout;
     const std::optional<booking::Result> all = booking::show_all_pages(*show, [&](const booking::Show& page) {
-      answer = Clock::now() < end ? execute(booking::encode(page)) : Answer{Status::unknown, ErrorCode::no_quorum};
+      answer = Clock::now() < end ? execute(booking::encode(page)) : Answer{Status::unknown, cause_of_timeout()};
       return answer.result();
     });
     if (all) answer.results = {booking::encode(*all)};
@@ -170,9 +179,12 @@ class Client::Inner {
   }
 
   void run_round() {
-    poll_clients({&*client_}, sleep_time());
+    const std::optional<std::chrono::milliseconds> sleep = sleep_time();
+    client_->transport().set_idle(!sleep);
+    poll_clients({&*client_}, sleep.value_or(std::chrono::milliseconds(0)));
     for (const OwnExecution& execution : take_executions()) client_->proxy().on_execution(execution, Clock::now());
     note_window(client_->chain().latest().configuration);
+    cause_of_silence_ = cause_of_silence(*client_);
 
     // The callers get their answers first, so that their next calls can join the next bundle.
     complete_all([&] { return queue_.take_answers(*client_, Clock::now()); });
@@ -211,8 +223,8 @@ class Client::Inner {
 
   // How long an idle client sleeps. Briefly while a link is not open, as a handshake needs several turns of the loop.
   std::chrono::milliseconds idle_pause() {
-    const bool is_connected = client_->links().open_links().count() >= client_->quorums().n;
-    return std::chrono::milliseconds(is_connected ? 500 : 50);
+    const ReplicaSet settled = client_->links().open_links() | client_->transport().turned_away();
+    return std::chrono::milliseconds(settled.count() >= client_->quorums().n ? 500 : 50);
   }
 
   std::vector<OwnExecution> take_executions() {
@@ -256,11 +268,12 @@ class Client::Inner {
     else client_->drop_unsent();  // their callers have given up
   }
 
-  // How long the client's thread may sleep, unless input or send() wakes it. An idle one sleeps in await_work().
-  std::chrono::milliseconds sleep_time() {
+  // How long the client's thread may sleep, unless input or send() wakes it. Nothing if it is idle, because
+  // it then sleeps in await_work().
+  std::optional<std::chrono::milliseconds> sleep_time() {
     const Clock::time_point now = Clock::now();
     const std::lock_guard lock(mutex_);
-    if (queue_.waiting() == 0 && !queue_.has_in_flight()) return {};
+    if (queue_.waiting() == 0 && !queue_.has_in_flight()) return std::nullopt;
     const Clock::time_point due = std::min(client_->wake_time(), queue_.wake_time(*client_, now));
     return std::chrono::ceil<std::chrono::milliseconds>(std::clamp(due, now, now + CallQueue::kReconnect) - now);
   }
@@ -280,7 +293,7 @@ class Client::Inner {
   }
 
   const ClientOptions options_;
-  const pid_t process_ = ::getpid();
+  const std::uint64_t fork_depth_ = fork_depth();
   std::atomic<pid_t> last_told_child_ = 0;
   std::shared_ptr<const ClusterDir> cluster_;         // as last read
   std::shared_ptr<const ClusterDir> connected_with_;  // as it was when `client_` was made
@@ -288,6 +301,7 @@ class Client::Inner {
   ClientId id_;
   RandomKeys random_keys_;
   std::atomic<std::chrono::milliseconds> longest_deadline_;
+  std::atomic<ErrorCode> cause_of_silence_ = ErrorCode::no_quorum;
   std::mutex mutex_;  // guards the next five fields, as far as other threads use them
   CallQueue queue_;
   std::vector<OwnExecution> executions_;
@@ -366,7 +380,7 @@ Client::Answer Client::execute(const booking::Command& command, std::chrono::mil
   return inner_->with_all_pages(command, [&](Bytes bytes) {
     std::future<Answer> later = answer_of(*this, {std::move(bytes)}, call);
     if (later.wait_until(end) == std::future_status::ready) return later.get();
-    return Answer{.status = Status::unknown, .error = ErrorCode::no_quorum, .call = call};
+    return Answer{.status = Status::unknown, .error = inner_->cause_of_timeout(), .call = call};
   });
 }
 

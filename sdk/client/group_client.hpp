@@ -72,6 +72,7 @@ class GroupClient {
   void drop_unsent() { connect_to(*chain().named(followed_)); }
   ClientProxy& proxy() { return proxy_; }
   ReplicaLinks& links() { return links_; }
+  const ReplicaLinks& links() const { return links_; }
   // The replicas that have ever exceeded their budget, also in a discovery.
   ReplicaSet throttled() const { return links_.throttled() | (discovery_ ? discovery_->throttled() : ReplicaSet()); }
 

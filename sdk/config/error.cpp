@@ -21,6 +21,7 @@ std::string_view name_of(ErrorCode code) {
     case ErrorCode::idempotency_table_full: return "idempotency_table_full";
     case ErrorCode::deadline_too_far: return "deadline_too_far";
     case ErrorCode::call_too_old: return "call_too_old";
+    case ErrorCode::too_many_connections: return "too_many_connections";
   }
   return "unknown";
 }

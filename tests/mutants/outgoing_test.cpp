@@ -2,9 +2,9 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/engine/transfer_messages.hpp"
-#include "net/transport/connection_table.hpp"
 #include "net/transport/limits.hpp"
 #include "net/transport/send_buffer.hpp"
+#include "net/transport/server/connection_table.hpp"
 #include "replica/archive_quota.hpp"
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"

@@ -1,5 +1,5 @@
 // Who loses a connection at a full port, and whose handshake runs next.
-#include "net/transport/connection_table.hpp"
+#include "net/transport/server/connection_table.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -32,7 +32,7 @@ BOOST_AUTO_TEST_CASE(a_full_table_takes_from_the_holder_with_the_most_and_then_t
 }
 
 BOOST_AUTO_TEST_CASE(handshakes_run_at_their_rate_and_addresses_take_turns) {
-  HandshakeQuota quota(1000, 10);
+  HandshakeQuota quota(10);
   HandshakeQuota::Clock::time_point now{1h};
   const auto arrive = [&](HandshakeQuota::Id id, const std::string& address) {
     quota.add(id, address);
@@ -43,12 +43,35 @@ BOOST_AUTO_TEST_CASE(handshakes_run_at_their_rate_and_addresses_take_turns) {
   for (HandshakeQuota::Id id = 2; id < 200; ++id) arrive(id, "flood");
   int burst = 0;
   while (quota.take(now)) ++burst;
-  BOOST_TEST(burst == 21);
+  BOOST_TEST(burst == HandshakeQuota::kBurst);
   arrive(200, "honest");
   for (HandshakeQuota::Id id = 201; id < 300; ++id) arrive(id, std::to_string(id));  // later addresses wait behind it
   BOOST_TEST(quota.take(now += 100ms) < 200u);
   BOOST_TEST(!quota.take(now));
   BOOST_TEST(quota.take(now += 100ms) == 200u);
+}
+
+BOOST_AUTO_TEST_CASE(a_connection_that_is_in_use_outlasts_a_younger_one) {
+  const ConnectionTable::LastUse last_use = [](ConnectionTable::Id id) { return id == 1 ? 100 : id; };
+  for (const bool has_one_holder : {true, false}) {
+    ConnectionTable table(2);
+    for (ConnectionTable::Id id = 1; id <= 3; ++id)
+      BOOST_TEST(table.add(id, has_one_holder ? "key" : std::to_string(id), last_use).value_or(0) ==
+                 (id == 3 ? 2u : 0u));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(slow_handshakes_get_only_their_share_of_the_time) {
+  HandshakeQuota quota(256);
+  for (HandshakeQuota::Id id = 1; id < 1000; ++id) quota.set_ready(id, "flood");
+  int taken = 0;
+  for (HandshakeQuota::Clock::time_point now{1h}; now.time_since_epoch() < 1h + 4s; now += 1ms) {
+    if (!quota.take(now)) continue;
+    quota.charge(10ms);
+    ++taken;
+  }
+  BOOST_TEST(taken * 10ms <= 4s / HandshakeQuota::kTimeShare);
+  BOOST_TEST(taken >= 90);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -5,9 +5,10 @@
 #include <deque>
 #include <filesystem>
 #include <utility>
+#include <zmq.hpp>
 
 #include "net/transport/limits.hpp"
-#include "node/os/scheduling.hpp"
+#include "net/transport/tcp_connector.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/transport_rig.hpp"
 
@@ -23,18 +24,19 @@ struct NamedLink : Group {
     return until([&] { return link->is_connected(); }, [&] { maintain(); });
   }
   void maintain() {
-    link->socket().wake();
-    link->socket().end_signal().is_set = true;
+    io.wait(0ms);
     link->maintain(Clock::now());
   }
   void open_link(Resolver::LookupFunction look_up) {
     resolver.emplace(std::move(look_up));
     const Link::Peer peer{tcp_endpoint("replica.test", static_cast<std::uint16_t>(nodes[0].client_port)),
                           nodes[0].config.keys.public_key, 100};
-    link = Link::open({context, *resolver, identity, limits, counters, {8, -1, 0}}, peer).value();
+    link = Link::open([&] { return std::make_unique<TcpConnector>(io, limits); },
+                      {*resolver, identity, limits, counters}, peer)
+               .value();
   }
 
-  zmq::context_t context;
+  ClientIo io;
   const TlsIdentity identity{client_keys[0].secret_key};
   const TransportLimits limits{.linger_ms = 0};
   TransportCounters counters;
@@ -180,14 +182,53 @@ BOOST_AUTO_TEST_CASE(a_refused_connection_leaves_no_descriptor) {
   BOOST_TEST(group.until([&] { return descriptors() <= before + 2; }));  // the second link may have come later
 }
 
-// Each client is watched by its own socket, and ZeroMQ allows about a thousand sockets by default.
-BOOST_AUTO_TEST_CASE(a_process_may_have_hundreds_of_clients) {
-  allow_many_connections();
+BOOST_AUTO_TEST_CASE(a_client_has_one_descriptor_for_each_replica_and_two_more) {
   Group group;
-  const std::shared_ptr<ClientIo> io = make_client_io();
+  const auto descriptors = [] { return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {}); };
+  group.nodes[0].transport.reset();
+  group.nodes[1].transport.reset();
+  const auto before = descriptors();
+  const auto client = group.client(group.client_keys[0], group.nodes[0].client_port);
+  BOOST_TEST(descriptors() - before == 3);
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_is_turned_away_learns_why_and_returns_only_when_it_has_work) {
+  Group group;
+  const TransportCounters& counters = group.nodes[0].transport->counters();
   std::vector<std::shared_ptr<ClientTransport>> clients;
-  for (int i = 0; i < 400; ++i) {
-    clients.push_back(group.client(group.client_keys[0], group.nodes[0].client_port, {}, io));
+  const auto read_all = [&] {
+    for (const auto& client : clients) let_go(*client);
+  };
+  while (clients.size() <= kClientConnectionLimits.per_key) {
+    clients.push_back(group.client(group.client_keys[0], group.nodes[0].client_port));
+    clients.back()->set_idle(true);
+    BOOST_REQUIRE(group.until([&] { return clients.back()->open_links().any(); }));
+  }
+  BOOST_REQUIRE(group.until([&] { return clients[0]->turned_away().any(); }, read_all));
+
+  const Clock::time_point after_its_pause = Clock::now() + 1200ms;
+  group.until([&] { return Clock::now() > after_its_pause; }, read_all);
+  BOOST_TEST(counters.displaced_connections == 1u);
+  clients[0]->set_idle(false);
+  BOOST_TEST(group.until([&] { return clients[0]->open_links().any() && clients[1]->turned_away().any(); }, read_all));
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_floods_gets_one_read_in_a_turn) {
+  Group group;
+  TestReplica& zero = group.nodes[0];
+  const auto flooder = group.client(group.client_keys[0], zero.client_port),
+             honest = group.client(group.client_keys[1], zero.client_port);
+  BOOST_REQUIRE(group.until([&] { return flooder->open_links().any() && honest->open_links().any(); }));
+
+  // A TLS record has up to 16 KiB, and gives its frames only when it is whole.
+  constexpr std::size_t kFrameBytes = 120, kFramesOfRecord = 128, kFrames = 8 * kFramesOfRecord;
+  for (std::size_t i = 0; i < kFrames; ++i) flooder->send(ReplicaId(0), Bytes(kFrameBytes));
+  let_go(*flooder);
+  honest->send(ReplicaId(0), as_bytes("honest"));
+  let_go(*honest);
+  for (const auto deadline = Clock::now() + kTimeout; zero.from_clients.size() <= kFrames;) {
+    BOOST_REQUIRE(Clock::now() < deadline);
+    BOOST_TEST(zero.poll(5ms, 2 * kFrames) <= kFramesOfRecord + 1);
   }
 }
 

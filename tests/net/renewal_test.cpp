@@ -295,7 +295,7 @@ BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_that_reads_nothing_blocks_no_other, Re
     zero.transport->reply(jammed, answer);
     sent += answer.size();
   }
-  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel and the peer's own ZeroMQ hold
+  BOOST_TEST(sent < std::size_t{32} << 20);  // what the kernel holds
   TestClient& late = connected(anonymous, kAnyKey);
   late.say("chain?");
   BOOST_REQUIRE(soon([&] { return zero.heard_client("chain?"); }));
@@ -338,12 +338,12 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
   BOOST_TEST(!TcpSocket().try_to_connect(one.replica_port));
 
   const std::string large(5 << 20, 's');
-  std::jthread answering([&] {
+  std::jthread answering([&](const std::stop_token& stop) {
     zero.transport->reply(zero.from_clients.front().route, as_bytes(large));
-    zero.transport->flush();
+    while (!stop.stop_requested()) zero.poll(1ms);
   });
   BOOST_TEST(one.poll(kTimeout) == 1u);
-  answering.join();
+  answering = {};
   BOOST_REQUIRE(one.heard_replica(large));
   BOOST_TEST(one.from_replicas.front().from == 0);
 

@@ -1,4 +1,4 @@
-// The ZeroMQ transport over 127.0.0.1: who is let in, who a frame is from, and what hostile peers cannot do.
+// The transport over 127.0.0.1: who is let in, who a frame is from, and what hostile peers cannot do.
 #include "net/transport/transport.hpp"
 
 #include <sys/resource.h>
@@ -287,7 +287,7 @@ BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_byte
   group.check_still_works();  // another client, that reads
 }
 
-// An answer that ZeroMQ is writing counts too, or many connections would hold one each.
+// An answer that is partly written counts too, or many connections would hold one each.
 BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
   Group group;
   TestReplica& zero = group.nodes[0];

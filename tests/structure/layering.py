@@ -49,7 +49,7 @@ PLUGINS = "lab/plugins.hpp"
 ONLY_USERS = {
     "sodium": ("crypto/",),
     "lmdb.h": ("store/lmdb/",),
-    "zmq.h": ("net/transport/",),
+    "zmq.h": ("net/transport/server/zmq_sockets.cpp",),
     "openssl/": ("net/transport/", "gateway/http/"),
     "boost/": ("gateway/http/", "node/verification/pool.cpp", "store/files/decode_text.cpp"),
     "utf8proc.h": ("lab/csv/",),

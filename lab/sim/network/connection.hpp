@@ -44,7 +44,7 @@ struct Connection {
   bool has_ended = false;  // one side has closed it, and the other can see that
 };
 
-// The frames that have arrived at one socket. Its connections take turns, as under ZeroMQ.
+// The frames that have arrived at one socket. Its connections take turns, as real ones do.
 class Inbox {
  public:
   static constexpr std::size_t kMaxUnread = 4096;  // for each connection; more frames are lost

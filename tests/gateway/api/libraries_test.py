@@ -139,7 +139,9 @@ class Libraries(ClusterTest):
                 name for name in symbols if name in table
             ]
 
-        self.assertEqual(found(self.client / "reserve", SERVER_LIBRARIES, SERVER_SYMBOLS), [])
+        self.assertEqual(
+            found(self.client / "reserve", [*SERVER_LIBRARIES, "libzmq|-lzmq"], [*SERVER_SYMBOLS, " zmq_"]), []
+        )
         self.assertEqual(
             found(
                 self.client / "verify",

@@ -81,7 +81,7 @@ std::vector<Attack> all_attacks() {
       {.name = "connections", .what = "a desk opens 600 connections to each replica, and closes none",
        .desks = 1, .make_attacker = make_connections, .min_requests = 600},
       {.name = "handshakes", .what = "unauthenticated peers begin 4,000 connections a second, and finish none",
-       .make_attacker = make_handshakes, .min_requests = 5000, .max_views = 3},
+       .make_attacker = make_handshakes, .min_requests = 5000},
   };
   // clang-format on
 }

@@ -25,9 +25,8 @@ struct Attack {
   std::uint32_t desks = 0;    // hostile ones
   std::function<std::unique_ptr<Attacker>(const ClusterDir&, const DeskNames&)> make_attacker = {};
   std::uint64_t min_requests = 1;  // the attack lasts until the attacker has sent so many, however slow the machine is
-  // The views that may end although no replica is Byzantine. An attack that slows all replicas at once may end f+2
-  // (docs/design/timing.md, "A slow primary").
-  std::uint64_t max_views = 0;
+  // The honest clients' calls are at least this share of what the replicas read from clients, and of what they execute.
+  double min_share_read = 0, min_share_executed = 0;
 };
 std::vector<Attack> all_attacks();
 

@@ -23,32 +23,26 @@ class ConnectionFlood final : public Attacker {
 
   void attack_step() override {
     for (std::uint64_t due = rate_.await(); due > 0 && open_.size() < kLimit; --due) {
-      if (open_.size() % kPerThread == 0) io_ = make_client_io();
       open_.push_back(std::make_unique<ClusterClient>(cluster_, name_, io_));
       count_request();
       send_to_all(*open_.back(), question_);
     }
     if (++turns_ % kTurnsPerRound != 0) return;
-    for (std::size_t first = 0; first < open_.size(); first += kPerThread) {  // continue or restart the handshakes
-      std::vector<ClientTransport*> transports;
-      for (std::size_t i = first; i < std::min(first + kPerThread, open_.size()); ++i) {
-        transports.push_back(&open_[i]->transport());
-      }
-      ClientTransport::wait_any(transports, std::chrono::milliseconds(0));
-    }
+    std::vector<ClientTransport*> transports;
+    for (const auto& client : open_) transports.push_back(&client->transport());
+    ClientTransport::wait_any(transports, std::chrono::milliseconds(0));  // continues or restarts the handshakes
   }
 
  private:
   static constexpr double kPerS = 500;  // to each replica
   static constexpr std::uint64_t kTurnsPerRound = 10;
   static constexpr int kReconnectMs = 10000;
-  static constexpr std::size_t kLimit = 600;      // more than the replicas may open (tests/system/overload/main.cpp)
-  static constexpr std::size_t kPerThread = 200;  // ZeroMQ allows at most 1023 sockets per context
+  static constexpr std::size_t kLimit = 600;  // more than the replicas may open (tests/system/overload/main.cpp)
 
   ClusterDir cluster_;
   const std::string name_;
   const Bytes question_ = encode_frame(StatusQuery{false});
-  std::shared_ptr<ClientIo> io_;
+  const std::shared_ptr<ClientIo> io_ = make_client_io();
   std::vector<std::unique_ptr<ClusterClient>> open_;
   std::uint64_t turns_ = 0;
   FixedRate rate_{kPerS};

@@ -35,7 +35,10 @@ void print_observed(const Observed& seen) {
       seen.honest.throughput_per_s(), seen.honest.seconds, seen.per_s_before, seen.honest.latency_us.max() / 1000,
       seen.memory_growth_bytes >> 20, seen.views);
   if (seen.attacker_requests > 0)
-    std::cout << fmt::format("  attacker: {} messages, {} KiB\n", seen.attacker_requests, seen.attacker_bytes >> 10);
+    std::cout << fmt::format(
+        "  attacker: {} messages, {} KiB; the honest calls are {:.3f} of what is read, and {:.3f} of what is "
+        "executed\n",
+        seen.attacker_requests, seen.attacker_bytes >> 10, seen.share_read(), seen.share_executed());
 }
 
 // Returns what went wrong, or nothing.
@@ -45,8 +48,9 @@ std::optional<std::string> failure_under(const Attack& attack) {
     const Observed seen = run_attack(attack, temporary.path() / "cluster");
     print_observed(seen);
     if (seen.states_differ) return "the states of correct replicas differ";
-    if (attack.byzantine == Byzantine::none && seen.views > attack.max_views)
-      return "the attack has deposed a correct primary";
+    if (attack.byzantine == Byzantine::none && seen.views > 0) return "the attack has deposed a correct primary";
+    if (seen.share_read() < attack.min_share_read) return "the honest clients get too few of the reads";
+    if (seen.share_executed() < attack.min_share_executed) return "the honest clients get too few of the executions";
     if (seen.memory_growth_bytes > kMaxMemoryGrowthMiB << 20)
       return fmt::format("a replica grew by more than {} MiB", kMaxMemoryGrowthMiB);
     return std::nullopt;

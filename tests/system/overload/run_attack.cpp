@@ -6,6 +6,7 @@
 #include <atomic>
 #include <fstream>
 #include <future>
+#include <ranges>
 
 #include "admin/process/process.hpp"
 #include "bench/live/load.hpp"
@@ -110,7 +111,9 @@ class AttackRun {
     const ViewNumber first = choose_byzantine();
     const std::map<ReplicaId, std::uint64_t> peaks = peak_memories();
     load_.take_window();
+    const std::uint64_t calls = load_.totals().commands, executed = executed_commands();
     attack_from(first);
+    observed.honest_calls = load_.totals().commands - calls;
     observed.honest = load_.take_window();
     if (attacker_) std::tie(observed.attacker_requests, observed.attacker_bytes) = attacker_->end();
 
@@ -118,6 +121,7 @@ class AttackRun {
       observed.memory_growth_bytes = std::max(observed.memory_growth_bytes, peak - std::min(peak, peaks.at(id)));
     observed.views = view().value - std::min(first, view()).value;
     await_reports();
+    observed.executed_commands = executed_commands() - executed;
     for (const auto& [id, report] : reports_) {
       observed.states_differ |= !report.mismatches.empty();
     }
@@ -202,6 +206,10 @@ class AttackRun {
         latest = std::max(latest, report.view);
     }
     return latest;
+  }
+
+  std::uint64_t executed_commands() const {
+    return std::ranges::max(reports_ | std::views::values | std::views::transform(&StatusReport::commands));
   }
 
   std::map<ReplicaId, std::uint64_t> peak_memories() const {

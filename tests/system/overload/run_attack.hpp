@@ -13,6 +13,12 @@ struct Observed {
   std::uint64_t views = 0;                // by which the correct replicas advanced
   std::uint64_t memory_growth_bytes = 0;  // the largest rise in a correct replica's peak resident memory
   bool states_differ = false;             // between correct replicas
+  std::uint64_t honest_calls = 0, executed_commands = 0;  // during the attack; the commands are those of all clients
+
+  double share_read() const {
+    return static_cast<double>(honest_calls) / static_cast<double>(honest_calls + attacker_requests);
+  }
+  double share_executed() const { return static_cast<double>(honest_calls) / static_cast<double>(executed_commands); }
 };
 
 // Makes a group in `dir`, and stops it at the end. Throws ExperimentFailed if the honest clients make no progress, the

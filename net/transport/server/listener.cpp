@@ -1,27 +1,30 @@
 // A listening port: accepts connections, runs their TLS handshakes, reads their frames, and decides which to close.
-#include "net/transport/listener.hpp"
+#include "net/transport/server/listener.hpp"
 
 #include <algorithm>
 #include <utility>
 
+#include "net/transport/resolver.hpp"
+
 namespace breakwater {
 
-Listener::Listener(zmq::context_t& context, const TlsIdentity& identity, const TransportLimits& limits,
+Listener::Listener(std::unique_ptr<Acceptor> socket, const TlsIdentity& identity, const TransportLimits& limits,
                    const Options& options, TransportCounters& counters)
     : identity_(identity),
       handshake_time_(limits.handshake_ms),
       max_frame_bytes_(options.max_frame_bytes),
+      max_connections_(options.connections.admitted + options.connections.unauthenticated),
       counters_(counters),
-      socket_(context, limits, options.socket),
-      of_members_(options.connections.handshakes, options.connections.handshakes_per_s),
-      of_others_(options.connections.handshakes, options.connections.handshakes_per_s),
+      socket_(std::move(socket)),
+      of_members_(options.connections.handshakes_per_s),
+      of_others_(options.connections.handshakes_per_s),
       unauthenticated_(options.connections.handshakes),
       authenticated_(options.connections.admitted, options.connections.per_key) {}
 
 // --- ending connections
 
 void Listener::end(Id id) {
-  Connections::node_type node = by_id_.extract(id);
+  auto node = by_id_.extract(id);
   if (!node) return;
   Connection& connection = node.mapped();
   if (connection.owner) add_overhead(connection, connection.channel->take_last_overhead());
@@ -31,7 +34,8 @@ void Listener::end(Id id) {
   authenticated_.remove(id);
   if (reading_ == id) reading_.reset();
   ids_.erase(connection.route);
-  ended_.emplace(StreamSocket::Route{connection.route}, std::move(node));
+  socket_->close(connection.route);
+  ended_.push_back(std::move(node));
 }
 
 // Ends the connections for which `predicate` is true, and returns their number. The predicate may end others itself.
@@ -55,9 +59,21 @@ void Listener::displace(std::optional<Id> id) {
   end(*id);
 }
 
+// Tells the peer why its connection ends, so that it does not come back at once and displace the next.
+void Listener::turn_away(std::optional<Id> id) {
+  if (!id) return;
+  Connection& connection = by_id_.at(*id);
+  if (connection.channel->is_open()) connection.buffer.flush(*connection.channel, *socket_, connection.route);
+  connection.channel->turn_away();
+  connection.buffer.send_output(*connection.channel, *socket_, connection.route);
+  ++counters_.displaced_connections;
+  connection.until = Clock::now() + kPollInterval;  // closing now would discard what is still unsent
+  connection.is_turned_away = true;
+}
+
 void Listener::stop_listening() {
   end_if([](Id, const Connection&) { return true; });
-  socket_.stop_listening();
+  port_.stop_listening();
 }
 
 void Listener::refuse(std::uint32_t owner, Clock::time_point time) {
@@ -86,14 +102,13 @@ void Listener::bound_partial_frames() {
 }
 
 Listener::Clock::time_point Listener::due() const {
-  if (reading_ || socket_.may_have_input()) return {};
+  if (reading_ || socket_->may_have_input()) return {};
   return std::max(std::min({next_poll_, of_members_.due(), of_others_.due()}), Clock::time_point());
 }
 
 void Listener::maintain(Clock::time_point now) {
-  constexpr int kHandshakesAtOnce = 8;                  // few, because handshakes delay votes
-  constexpr std::chrono::seconds kShutdownTimeout{10};  // ZeroMQ reports a close within this time, or never
-  constexpr Id kMaxNewerConnections = Id{1} << 31;      // ZeroMQ's routes have 32 bits, and must stay unique
+  constexpr int kHandshakesAtOnce = 8;              // few, because handshakes delay votes
+  constexpr Id kMaxNewerConnections = Id{1} << 31;  // routes must stay unique, and ZeroMQ's have 32 bits
   for (HandshakeQuota* quota : {&of_members_, &of_others_}) {
     for (int i = 0; i < kHandshakesAtOnce; ++i) {
       if (const std::optional<Id> id = quota->take(now)) begin_handshake(*id);
@@ -103,12 +118,9 @@ void Listener::maintain(Clock::time_point now) {
     next_poll_ = now + kPollInterval;
     end_if([&](Id id, const Connection& c) { return now >= c.until || last_id_ - id > kMaxNewerConnections; });
     bound_partial_frames();
-    std::erase_if(shut_down_, [&](const auto& entry) { return now - entry.second > kShutdownTimeout; });
   }
-  for (const auto& [route, node] : std::exchange(ended_, {})) {
-    node.mapped().tcp.shut_down();
-    shut_down_.emplace(route, now);
-  }
+  ended_.clear();
+  socket_->maintain(now);
 }
 
 // --- admitting connections
@@ -118,20 +130,23 @@ std::string Listener::holder_of(const Connection& connection) const {
   return connection.quota == &of_members_ ? connection.address : connection.address.substr(0, 8);
 }
 
-void Listener::accept(StreamSocket::Route route) {
+void Listener::accept(StreamSocket::Route route, std::string_view host) {
   const Id id = ++last_id_;
-  const std::string address = whole_address_of(socket_.host_of_last_piece());
+  const std::string address = whole_address_of(host);
   HandshakeQuota& quota = reserved_for_.contains(address) ? of_members_ : of_others_;
-  const auto added = by_id_.emplace(id, Connection{route, socket_.connection_of_last_piece(), address, &quota,
-                                                   Clock::now() + handshake_time_, SendBuffer(counters_)});
+  const auto added =
+      by_id_.emplace(id, Connection{route, address, &quota, Clock::now() + handshake_time_, SendBuffer(counters_)});
   ids_.emplace(route, id);
-  displace(quota.add(id, holder_of(added.first->second)));
+  quota.add(id, holder_of(added.first->second));
+  if (by_id_.size() <= max_connections_) return;
+
+  HandshakeQuota& longer = of_members_.size() > of_others_.size() ? of_members_ : of_others_;
+  displace(longer.size() >= unauthenticated_.size() ? longer.evict() : unauthenticated_.evict());
 }
 
 void Listener::begin_handshake(Id id) {
   Connection& connection = by_id_.at(id);
   const auto accepts = [this](const TransportPublicKey& key) { return owner_of(key).has_value(); };
-  connection.tcp.discard_at_close();
   connection.channel = std::make_unique<Channel>(Channel::Role::server, identity_, accepts, max_frame_bytes_);
   feed(id, connection, std::exchange(connection.hello, {}));
   if (by_id_.contains(id)) displace(unauthenticated_.add(id, holder_of(connection)));
@@ -141,8 +156,11 @@ void Listener::begin_handshake(Id id) {
 std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
   Channel& channel = *connection.channel;
   if (channel.is_broken()) return 0;
+  const std::optional<Clock::time_point> begun = connection.owner ? std::nullopt : std::optional(Clock::now());
   const std::size_t cost = channel.arrived(bytes);
-  if (!connection.buffer.send_output(channel, socket_, connection.route)) {
+  if (begun) connection.handshake_delay += connection.quota->charge(Clock::now() - *begun);
+  frames_of_piece_ = 0;
+  if (!connection.buffer.send_output(channel, *socket_, connection.route)) {
     end(id);
   } else if (connection.owner) {
     reading_ = id;
@@ -153,8 +171,18 @@ std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
     reading_ = id;
     authorize(id, connection, true);
     if (!connection.owner) end(id);
+    else refund_handshake(connection);
   }
   return cost;
+}
+
+// The quota is meant for strangers. So one handshake a second is free for each owner, while there is room for it.
+void Listener::refund_handshake(const Connection& connection) {
+  if (connection.is_anonymous() || authenticated_.is_full()) return;
+  Clock::time_point& next = next_refund_[*connection.owner];
+  if (Clock::now() < next) return;
+  next = Clock::now() + std::chrono::seconds(1);
+  connection.quota->refund(connection.handshake_delay);
 }
 
 std::optional<std::uint32_t> Listener::owner_of(const TransportPublicKey& key) const {
@@ -168,6 +196,7 @@ std::optional<std::uint32_t> Listener::owner_of(const TransportPublicKey& key) c
 // Puts the connection in use if its peer has proved an admitted key, and otherwise schedules its end. The peer's key
 // change never changes the owner, or a peer with two keys could make us check any number of proofs.
 void Listener::authorize(Id id, Connection& connection, bool may_change_owner) {
+  if (connection.is_turned_away) return;
   const TransportPublicKey& key = connection.channel->claimed_key();
   const std::optional<std::uint32_t> owner = owner_of(key);
   const bool may_change = may_change_owner && (!connection.owner || owner != kAnonymousClient.value);
@@ -191,17 +220,17 @@ void Listener::set_owner(Id id, Connection& connection, std::uint32_t owner) {
   connection.buffer.unread = unread;
   last_addresses_[owner] = connection.address;
   unauthenticated_.remove(id);
-  displace(authenticated_.add(id, std::to_string(owner)));
+  turn_away(authenticated_.add(id, std::to_string(owner), [this](Id other) { return by_id_.at(other).last_piece; }));
 }
 
 // A handshake that began with the old identity must not finish.
 void Listener::admit(Admitted admitted, bool has_new_identity) {
   admitted_ = std::move(admitted);
   end_if([&](Id id, Connection& connection) {
-    if (connection.channel == nullptr) return false;
+    if (connection.channel == nullptr || connection.is_turned_away) return false;
     if (!connection.channel->is_open()) return has_new_identity;
     if (has_new_identity) connection.channel->change_key(identity_);
-    if (!connection.buffer.send_output(*connection.channel, socket_, connection.route)) return true;
+    if (!connection.buffer.send_output(*connection.channel, *socket_, connection.route)) return true;
     authorize(id, connection, true);
     return false;
   });
@@ -211,15 +240,14 @@ void Listener::admit(Admitted admitted, bool has_new_identity) {
 
 void Listener::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   cost += kReadCost;
+  if (piece.kind == StreamSocket::Piece::Kind::start) return accept(piece.route, as_text(piece.bytes));
   const auto known = ids_.find(piece.route);
-  if (piece.bytes.empty()) {
-    if (known != ids_.end()) end(known->second);
-    if (ended_.erase(piece.route) + shut_down_.erase(piece.route) == 0) accept(piece.route);
-    return;
-  }
   if (known == ids_.end()) return;
   const Id id = known->second;
+  if (piece.kind == StreamSocket::Piece::Kind::end) return end(id);
+
   Connection& connection = by_id_.at(id);
+  connection.last_piece = ++pieces_;
   if (!connection.owner || connection.is_anonymous()) connection.unauthenticated_bytes += piece.bytes.size();
   if (connection.unauthenticated_bytes > kMaxUnauthenticatedBytes) {
     ++(connection.owner ? counters_.displaced_connections : counters_.refused_handshakes);
@@ -247,12 +275,16 @@ bool Listener::is_early(Connection& connection) {
   return is_too_soon;
 }
 
+// Small frames cost by their number, so a connection that sends many gets one piece in a turn. Large ones are read on,
+// or each would take many rounds.
 std::optional<Listener::Arrival> Listener::receive(std::size_t& cost) {
+  constexpr std::size_t kManyFrames = 4;
   for (;;) {
     if (reading_) {
       const Id id = *reading_;
       Connection& connection = by_id_.at(id);
       if (const std::optional<Channel::Frame> frame = connection.channel->next_frame()) {
+        ++frames_of_piece_;
         if (frame->is_key_change()) authorize(id, connection, false);
         else if (!connection.is_in_use()) add_overhead(connection, kRecordCost + frame->bytes.size());
         else if (!is_early(connection)) return {{id, *connection.owner, *frame}};
@@ -260,12 +292,13 @@ std::optional<Listener::Arrival> Listener::receive(std::size_t& cost) {
       }
       add_overhead(connection, connection.channel->take_overhead());
       reading_.reset();
+      if (frames_of_piece_ < kManyFrames) socket_->read_on(connection.route);
       if (connection.channel->is_broken()) {
         ++counters_.malformed_frames;
         end(id);
       }
     }
-    const std::optional<StreamSocket::Piece> piece = cost < kBytesPerPoll ? socket_.receive() : std::nullopt;
+    const std::optional<StreamSocket::Piece> piece = cost < kBytesPerPoll ? socket_->receive() : std::nullopt;
     if (!piece) return std::nullopt;
     on_piece(*piece, cost);
   }
@@ -290,7 +323,7 @@ void Listener::send(Id id, ByteView frame, std::uint32_t settings_checksum) {
   if (connection == nullptr) return;
   if (connection->buffer.frames() == 0) unflushed_.push_back(id);
   connection->buffer.add(frame, settings_checksum);
-  if (connection->buffer.is_full()) connection->buffer.flush(*connection->channel, socket_, connection->route);
+  if (connection->buffer.is_full()) connection->buffer.flush(*connection->channel, *socket_, connection->route);
 }
 
 void Listener::send_to_all(ByteView frame, std::uint32_t settings_checksum) {
@@ -304,7 +337,7 @@ void Listener::flush() {
     const auto found = by_id_.find(id);
     if (found == by_id_.end()) continue;
     Connection& connection = found->second;
-    if (connection.channel->is_open()) connection.buffer.flush(*connection.channel, socket_, connection.route);
+    if (connection.channel->is_open()) connection.buffer.flush(*connection.channel, *socket_, connection.route);
   }
   unflushed_.clear();
 }

@@ -1,6 +1,5 @@
-#include "net/transport/tcp_connection.hpp"
+#include "net/transport/server/borrowed_socket.hpp"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -48,7 +47,7 @@ End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
 
 }  // namespace
 
-TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port)
+BorrowedSocket::BorrowedSocket(int descriptor, std::string_view peer_host, std::string_view own_port)
     : descriptor_(descriptor), cookie_(cookie_of(descriptor)) {
   if (end_of(descriptor, ::getpeername).host != peer_host ||
       (!own_port.empty() && end_of(descriptor, ::getsockname).port != own_port))
@@ -56,7 +55,7 @@ TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::st
 }
 
 // Uses the smoothed round trip, as the minimum would hide a slow link. It includes the peer's delayed acknowledgements.
-std::optional<std::chrono::microseconds> TcpConnection::round_trip() const {
+std::optional<std::chrono::microseconds> BorrowedSocket::round_trip() const {
   std::optional<std::chrono::microseconds> time;
   to_socket(descriptor_, cookie_, [&](int socket) {
     tcp_info info{};
@@ -66,24 +65,13 @@ std::optional<std::chrono::microseconds> TcpConnection::round_trip() const {
   return time;
 }
 
-void TcpConnection::shut_down() const {
+void BorrowedSocket::shut_down() const {
   to_socket(descriptor_, cookie_, [](int socket) { ::shutdown(socket, SHUT_RDWR); });
 }
 
-void TcpConnection::discard_at_close() const {
+void BorrowedSocket::discard_at_close() const {
   const linger none{1, 0};
   to_socket(descriptor_, cookie_, [&](int socket) { ::setsockopt(socket, SOL_SOCKET, SO_LINGER, &none, sizeof none); });
-}
-
-std::string address_of(std::string_view host) { return whole_address_of(host).substr(0, 8); }
-
-std::string whole_address_of(std::string_view host) {
-  const std::string text(host.substr(0, host.find('%')));  // an interface name follows %
-  in6_addr address{};
-  const auto* const bytes = reinterpret_cast<const char*>(&address);
-  if (::inet_pton(AF_INET, text.c_str(), &address) == 1) return {bytes, 4};
-  if (::inet_pton(AF_INET6, text.c_str(), &address) != 1) return {};
-  return IN6_IS_ADDR_V4MAPPED(&address) ? std::string(bytes + 12, 4) : std::string(bytes, 16);
 }
 
 }  // namespace breakwater

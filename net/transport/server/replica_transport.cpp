@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "net/transport/link.hpp"
-#include "net/transport/listener.hpp"
+#include "net/transport/server/listener.hpp"
+#include "net/transport/server/tcp_acceptor.hpp"
+#include "net/transport/server/zmq_sockets.hpp"
 
 namespace breakwater {
 
@@ -14,17 +16,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Returns the limits of the client port, lowered if this process may not open enough descriptors.
-ConnectionLimits client_connection_limits() {
-  constexpr std::size_t kReservedDescriptors = 512;  // for the peers, the store and the log
-  ConnectionLimits limits = kClientConnectionLimits;
+std::size_t descriptor_limit() {
   rlimit descriptors{};
-  if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return limits;
-  const std::size_t free =
-      std::max<std::size_t>(descriptors.rlim_cur, kReservedDescriptors + 64) - kReservedDescriptors;
-  limits.handshakes = std::min(limits.handshakes, free / 8);
-  limits.admitted = std::min(limits.admitted, free - 3 * limits.handshakes);
-  return limits;
+  return ::getrlimit(RLIMIT_NOFILE, &descriptors) == 0 ? descriptors.rlim_cur : kDescriptorsOfReplica;
 }
 
 Listener::Admitted keys_of_replicas(const ReplicaTransportConfig& config) {
@@ -48,15 +42,15 @@ Listener::Admitted keys_of_clients(const ReplicaTransportConfig& config) {
 ClientRoute route_of(Listener::Id connection) { return {Writer().u64(connection).take()}; }
 Listener::Id connection_of(const ClientRoute& route) { return Reader(route.routing_id).u64(); }
 
-class ZmqReplicaTransport final : public ReplicaTransport {
+class SocketReplicaTransport final : public ReplicaTransport {
  public:
-  explicit ZmqReplicaTransport(const ReplicaTransportConfig& config)
+  explicit SocketReplicaTransport(const ReplicaTransportConfig& config)
       : config_(config),
         identity_(config.keys.secret_key),
-        replica_listener_(context_, identity_, config_.limits,
-                          {kReplicaConnectionLimits, replica_frame_bytes(), StreamSocket::kForReplicas}, counters_),
-        client_listener_(context_, identity_, config_.limits,
-                         {client_connection_limits(), client_frame_bytes(), StreamSocket::kForClients}, counters_) {
+        replica_listener_(zmq_.make_acceptor(config_.limits), identity_, config_.limits,
+                          {kReplicaConnectionLimits, replica_frame_bytes()}, counters_),
+        client_listener_(make_tcp_acceptor(config_.limits), identity_, config_.limits,
+                         {client_connection_limits(descriptor_limit()), client_frame_bytes()}, counters_) {
     wipe(config_.keys.secret_key);
   }
 
@@ -103,7 +97,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     config_.clients = clients;
     client_listener_.admit(keys_of_clients(config_), false);
   }
-  ReplicaSet open_links() const override { return peers_with_open_link(links_); }
+  ReplicaSet open_links() const override { return peers_whose_link(links_, &Link::is_connected); }
   std::map<ReplicaId, std::chrono::microseconds> round_trips() const override {
     std::map<ReplicaId, std::chrono::microseconds> times;
     for (const auto& [id, link] : links_) {
@@ -137,8 +131,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   ReplicaTransportConfig config_;  // without the secret key
   TlsIdentity identity_;           // the only copy of the secret key; listeners and links refer to it
   TransportCounters counters_;
-  // Clients have an I/O thread of their own, so that they never delay votes.
-  zmq::context_t context_ = start_context(2);
+  ZmqSockets zmq_;
   Resolver resolver_;
   Listener replica_listener_;
   Listener client_listener_;
@@ -151,19 +144,20 @@ class ZmqReplicaTransport final : public ReplicaTransport {
 
 // --- configurations
 
-std::optional<TransportError> ZmqReplicaTransport::open_listeners(std::chrono::milliseconds timeout) {
-  const auto of_replicas = replica_listener_.socket().listen(config_.bind_replicas, timeout);
-  const auto of_clients = client_listener_.socket().listen(config_.bind_clients, timeout);
+std::optional<TransportError> SocketReplicaTransport::open_listeners(std::chrono::milliseconds timeout) {
+  const auto of_replicas = replica_listener_.port().listen(config_.bind_replicas, timeout);
+  const auto of_clients = client_listener_.port().listen(config_.bind_clients, timeout);
   return of_replicas ? of_replicas : of_clients;
 }
 
-std::optional<TransportError> ZmqReplicaTransport::apply_config(bool has_new_keys) {
+std::optional<TransportError> SocketReplicaTransport::apply_config(bool has_new_keys) {
   replica_listener_.admit(keys_of_replicas(config_), has_new_keys);
   client_listener_.admit(keys_of_clients(config_), has_new_keys);
   std::optional<TransportError> failure;
   for (const auto& [id, peer] : config_.peers) {
     if (links_.contains(id)) continue;
-    auto link = Link::open({context_, resolver_, identity_, config_.limits, counters_, StreamSocket::kForReplicas},
+    auto link = Link::open([&] { return zmq_.make_connector(config_.limits, !peer.answers); },
+                           {resolver_, identity_, config_.limits, counters_},
                            {peer.endpoint, peer.key, peer.answers ? replica_frame_bytes() : 0, false,
                             std::make_shared<UnreadBytes>(budget_)});
     if (link) links_.emplace(id, std::move(*link));
@@ -173,7 +167,7 @@ std::optional<TransportError> ZmqReplicaTransport::apply_config(bool has_new_key
   return failure;
 }
 
-std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig config, ByteView final_frame) {
+std::optional<TransportError> SocketReplicaTransport::renew(ReplicaTransportConfig config, ByteView final_frame) {
   // Binding may have to wait: ZeroMQ closes a listener late, and a replica on this host may be about to free the port.
   constexpr std::chrono::milliseconds kBindTimeout{200};
   if (!final_frame.empty()) {
@@ -196,13 +190,13 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   for (const auto& [id, link] : links_) link->let_frames_wait_until(Clock::now() + 2 * kDrainTime);
 
   // Both listeners close before either opens, because one may take the port of the other.
-  if (replica_listener_.socket().listens_elsewhere(config_.bind_replicas)) replica_listener_.stop_listening();
-  if (client_listener_.socket().listens_elsewhere(config_.bind_clients)) client_listener_.stop_listening();
+  if (replica_listener_.port().listens_elsewhere(config_.bind_replicas)) replica_listener_.stop_listening();
+  if (client_listener_.port().listens_elsewhere(config_.bind_clients)) client_listener_.stop_listening();
   const std::optional<TransportError> not_listening = listens_ ? open_listeners(kBindTimeout) : std::nullopt;
   return failure ? failure : not_listening;
 }
 
-void ZmqReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool has_new_keys) {
+void SocketReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool has_new_keys) {
   for (const auto& [id, before] : config_.peers) {
     const auto after = next.peers.find(id);
     const auto link = links_.find(id);
@@ -217,7 +211,7 @@ void ZmqReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool h
 }
 
 // Gives members' addresses their own handshake quota. Behind NAT, a member has a second address that it connects from.
-void ZmqReplicaTransport::reserve_for_members() {
+void SocketReplicaTransport::reserve_for_members() {
   std::set<std::string> addresses;
   for (const auto& [id, link] : links_) {
     for (const std::string& address : link->addresses()) addresses.insert(whole_address_of(address));
@@ -228,7 +222,7 @@ void ZmqReplicaTransport::reserve_for_members() {
   for (Listener* listener : {&replica_listener_, &client_listener_}) listener->reserve_for(addresses);
 }
 
-void ZmqReplicaTransport::maintain(Clock::time_point now) {
+void SocketReplicaTransport::maintain(Clock::time_point now) {
   for (Listener* listener : {&replica_listener_, &client_listener_}) listener->maintain(now);
   for (const auto& [id, link] : links_) link->maintain(now);
   retired_.erase(retired_.begin(), retired_.upper_bound(now));
@@ -239,7 +233,7 @@ void ZmqReplicaTransport::maintain(Clock::time_point now) {
 
 // --- sending and receiving
 
-void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
+void SocketReplicaTransport::send(ReplicaId to, ByteView frame) {
   const auto link = links_.find(to);
   const bool answers = link != links_.end() && config_.peers.at(to).answers;
   // An oversized frame would make the peer close the connection, and the other queued frames would be lost.
@@ -249,7 +243,7 @@ void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
 }
 
 template <class Deliver>
-std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver) {
+std::size_t SocketReplicaTransport::deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver) {
   std::size_t frames = 0;
   for (std::size_t cost = 0; frames < max_frames; ++frames) {
     const std::optional<Listener::Arrival> arrival = listener.receive(cost);
@@ -261,7 +255,7 @@ std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t 
 }
 
 // Delivers the frames that a learner gets on its own links. A handler may call renew(), so no iterator outlives a call.
-std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
+std::size_t SocketReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
   std::size_t all = 0;
   for (auto entry = links_.begin(); entry != links_.end();) {
     const ReplicaId id = entry->first;
@@ -280,11 +274,10 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
 
 // Waits for input or `deadline`. It polls the descriptors even if work is pending, because clients can keep their
 // listener busy forever, and the replicas' listener must still be read. Returns true if a signal ended the wait.
-bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
+bool SocketReplicaTransport::wait_until(Clock::time_point deadline) {
   std::vector<StreamSocket::Signal*> signals;
   signals.reserve(2 + 2 * links_.size());
-  for (Listener* listener : {&replica_listener_, &client_listener_})
-    signals.push_back(&listener->socket().input_signal());
+  for (Listener* listener : {&replica_listener_, &client_listener_}) signals.push_back(&listener->input_signal());
   Clock::time_point end = std::min({deadline, replica_listener_.due(), client_listener_.due()});
   for (const auto& [id, link] : links_) {
     signals.push_back(&link->socket().end_signal());
@@ -302,8 +295,8 @@ bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   return false;
 }
 
-std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
-                                      const ReplicaHandler& on_replica, const ClientHandler& on_client) {
+std::size_t SocketReplicaTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
+                                         const ReplicaHandler& on_replica, const ClientHandler& on_client) {
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto from_replica = [&](const Listener::Arrival& arrival) {
     on_replica({ReplicaId(arrival.owner), arrival.frame.settings_checksum}, arrival.frame.bytes);
@@ -329,7 +322,7 @@ std::expected<std::unique_ptr<ReplicaTransport>, TransportError> ReplicaTranspor
     ReplicaTransportConfig config) {
   if (auto error = limits_error(config.limits)) return std::unexpected(std::move(*error));
   try {
-    auto transport = std::make_unique<ZmqReplicaTransport>(config);
+    auto transport = std::make_unique<SocketReplicaTransport>(config);
     wipe(config.keys.secret_key);
     if (auto error = transport->apply_config(false)) return std::unexpected(std::move(*error));
     return transport;

@@ -1,9 +1,11 @@
 // A listening port. It admits connections, reads their frames, and decides which to close. Internal to net/.
 #pragma once
 
-#include "net/transport/connection_table.hpp"
-#include "net/transport/limits.hpp"
+#include <unordered_map>
+
 #include "net/transport/send_buffer.hpp"
+#include "net/transport/server/connection_table.hpp"
+#include "net/transport/server/listening_port.hpp"
 
 namespace breakwater {
 
@@ -17,13 +19,13 @@ class Listener {
   struct Options {
     ConnectionLimits connections;
     std::size_t max_frame_bytes;
-    StreamSocket::Options socket;
   };
-  // Throws zmq::error_t. `context`, `identity` and `counters` must outlive it.
-  Listener(zmq::context_t& context, const TlsIdentity& identity, const TransportLimits& limits, const Options& options,
-           TransportCounters& counters);
+  // `identity` and `counters` must outlive it.
+  Listener(std::unique_ptr<Acceptor> socket, const TlsIdentity& identity, const TransportLimits& limits,
+           const Options& options, TransportCounters& counters);
 
-  StreamSocket& socket() { return socket_; }
+  StreamSocket::Signal& input_signal() { return socket_->input_signal(); }
+  ListeningPort& port() { return port_; }
   // Frees the listener's address, and ends all its connections.
   void stop_listening();
   // Replaces the admitted keys. If `has_new_identity`, the listener proves our new key on every open connection.
@@ -58,7 +60,6 @@ class Listener {
  private:
   struct Connection {
     StreamSocket::Route route;
-    TcpConnection tcp;
     std::string address;  // from whole_address_of()
     HandshakeQuota* quota;
     Clock::time_point until;  // when to close it unless its peer proves an admitted key; max() once it has
@@ -67,18 +68,21 @@ class Listener {
     std::unique_ptr<Channel> channel = {};
     std::optional<std::uint32_t> owner = {};
     std::size_t unauthenticated_bytes = 0;
-    Clock::time_point next_frame = {};  // the earliest time for an anonymous peer's next frame
+    Clock::duration handshake_delay = {};  // see HandshakeQuota::charge()
+    Clock::time_point next_frame = {};     // the earliest time for an anonymous peer's next frame
+    std::uint64_t last_piece = 0;          // the value of `pieces_` at its last input
+    bool is_turned_away = false;
 
     bool is_in_use() const { return until == Clock::time_point::max(); }
     bool is_anonymous() const { return owner == kAnonymousClient.value; }
   };
-  using Connections = std::map<Id, Connection>;
 
   void on_piece(const StreamSocket::Piece& piece, std::size_t& cost);
-  void accept(StreamSocket::Route route);
+  void accept(StreamSocket::Route route, std::string_view host);
   std::string holder_of(const Connection& connection) const;
   void begin_handshake(Id id);
   std::size_t feed(Id id, Connection& connection, ByteView bytes);
+  void refund_handshake(const Connection& connection);
   std::optional<std::uint32_t> owner_of(const TransportPublicKey& key) const;
   void authorize(Id id, Connection& connection, bool may_change_owner);
   void set_owner(Id id, Connection& connection, std::uint32_t owner);
@@ -89,15 +93,17 @@ class Listener {
   template <class Predicate>
   std::size_t end_if(const Predicate& predicate);
   void displace(std::optional<Id> id);
+  void turn_away(std::optional<Id> id);
   void end(Id id);
 
   const TlsIdentity& identity_;
   const std::chrono::milliseconds handshake_time_;
-  const std::size_t max_frame_bytes_;
+  const std::size_t max_frame_bytes_, max_connections_;
   TransportCounters& counters_;
-  StreamSocket socket_;
+  const std::unique_ptr<Acceptor> socket_;
+  ListeningPort port_{*socket_};
   Admitted admitted_;
-  std::map<std::uint32_t, Clock::time_point> refused_until_;  // by owner
+  std::map<std::uint32_t, Clock::time_point> refused_until_, next_refund_;  // by owner
   std::map<std::uint32_t, std::string> last_addresses_;
   std::map<std::uint32_t, std::size_t> overhead_;  // by owner
   std::set<std::string> reserved_for_;
@@ -105,15 +111,14 @@ class Listener {
   HandshakeQuota of_members_, of_others_;
   ConnectionTable unauthenticated_;  // by address: running handshakes, and anonymous peers
   ConnectionTable authenticated_;    // by owner
-  Connections by_id_;
-  std::map<StreamSocket::Route, Id> ids_;
+  std::map<Id, Connection> by_id_;
+  std::unordered_map<StreamSocket::Route, Id> ids_;
   Id last_id_ = 0;
-  std::optional<Id> reading_;  // the connection whose channel may still hold frames
+  std::optional<Id> reading_;        // the connection whose channel may still hold frames
+  std::size_t frames_of_piece_ = 0;  // that it has given so far
+  std::uint64_t pieces_ = 0;
   std::vector<Id> unflushed_;
-  // Connections that we have ended. maintain() shuts their sockets down after the pending input is read. By then we
-  // know which ones were already gone, so we leave a new connection with a reused descriptor alone.
-  std::map<StreamSocket::Route, Connections::node_type> ended_;
-  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // when we shut each down; until ZeroMQ reports its end
+  std::vector<std::map<Id, Connection>::node_type> ended_;  // until maintain(), because a frame of one may be in use
   Clock::time_point next_poll_;
   std::shared_ptr<UnreadBytes::Budget> budget_ = UnreadBytes::budget(kMaxUnreadByClients);
   std::map<std::uint32_t, std::shared_ptr<UnreadBytes>> unread_;  // by owner
