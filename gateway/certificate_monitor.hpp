@@ -34,14 +34,14 @@ class CertificateMonitor {
                 : fmt::format("the gateway's certificate is valid from {:%F %R} UTC, and expires at {:%F %R} UTC",
                               fmt::gmtime(begin), fmt::gmtime(end));
     if (std::exchange(last_line_, line) == line) return;
-    if (record_) record_->record(chain_file_, end);
+    if (record_) record_->note_certificate(chain_file_, end);
     log_to_stderr(line);
   }
 
  private:
   std::filesystem::path chain_file_;
   TlsCertificate certificate_;
-  std::optional<ServedCertificate> record_;
+  std::optional<GatewayRecord> record_;
   std::string last_line_;
 };
 

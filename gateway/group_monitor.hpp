@@ -51,7 +51,7 @@ HttpResponse ready_response(std::optional<std::uint64_t> slot = {});
 class HealthProbe {
  public:
   static constexpr std::chrono::milliseconds kMinInterval{100};
-  static constexpr std::size_t kMaxWaiting = 2 * HttpServer::kMaxConnections;  // some waiters' callers have hung up
+  static constexpr std::size_t kMaxWaiting = 2 * Capacity::kMaxKeptAlive;  // some waiters' callers have hung up
 
   explicit HealthProbe(std::function<HttpResponse()> measure);
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "breakwater/version.hpp"
+#include "net/transport/limits.hpp"
 #include "node/found_damage.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/host_waiter.hpp"
@@ -103,6 +104,11 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
            replica.status().view.value, replica.executed().value);
   if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
+  if (self && open_file_limit() < kDescriptorsOfReplica) {
+    log.warn(
+        "with {} open files, this replica takes {} connections of clients, and fewer handshakes; raise ulimit -n to {}",
+        open_file_limit(), client_connection_limits(open_file_limit()).admitted, kDescriptorsOfReplica);
+  }
 }
 
 // Creates the parts in dependency order, owns them and runs them.
@@ -215,7 +221,7 @@ RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
 }
 
 RunResult attempt(const Inputs& in, const HostParts& parts) try {
-  expect_resources(5);  // threads: three of ZeroMQ, one that looks up names, and the scrubber
+  expect_resources(4);  // threads: two of ZeroMQ, one that looks up names, and the scrubber
   if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return run_failure(lack->message);
   return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
 } catch (const std::system_error& error) {

@@ -10,6 +10,7 @@
 
 #include "admin/health/volume.hpp"
 #include "core/text/printable.hpp"
+#include "net/transport/limits.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/input_file.hpp"
@@ -18,8 +19,21 @@ namespace breakwater {
 
 namespace {
 
-std::filesystem::path certificate_record(const std::filesystem::path& cluster_dir, unsigned number) {
-  return cluster_dir / "followers" / fmt::format("certificate-{}", number);
+constexpr std::string_view kCertificate = "certificate", kFewFiles = "few-files";
+
+std::filesystem::path record_file(const std::filesystem::path& cluster_dir, std::string_view kind, unsigned number) {
+  return cluster_dir / "followers" / fmt::format("{}-{}", kind, number);
+}
+
+std::vector<std::istringstream> records_of_running_gateways(const std::filesystem::path& cluster_dir,
+                                                            std::string_view kind) {
+  std::vector<std::istringstream> records;
+  for (unsigned number = 1;; ++number) {
+    const std::filesystem::path file = record_file(cluster_dir, kind, number);
+    const FileDescriptor record(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!record.is_open()) return records;
+    if (::flock(record.get(), LOCK_SH | LOCK_NB) != 0) records.emplace_back(read_state_file(file));
+  }
 }
 
 std::vector<std::filesystem::path> entries_with_prefix(const std::filesystem::path& dir, std::string_view prefix) {
@@ -33,18 +47,22 @@ std::vector<std::filesystem::path> entries_with_prefix(const std::filesystem::pa
 
 }  // namespace
 
-ServedCertificate::ServedCertificate(const std::filesystem::path& cluster_dir) {
-  try {
-    create_directories_durably(cluster_dir / "followers");
-    for (unsigned number = 1; !lock_ || !lock_->take(); ++number)
-      lock_.emplace(file_ = certificate_record(cluster_dir, number));
-  } catch (const std::runtime_error&) {  // `doctor` has no record then, but the log and the metrics show the expiry
-    lock_.reset();
-  }
+std::ofstream GatewayRecord::open(std::string_view kind) try {
+  create_directories_durably(cluster_dir_ / "followers");
+  for (unsigned number = 1; !lock_ || !lock_->take(); ++number)
+    lock_.emplace(file_ = record_file(cluster_dir_, kind, number));
+  return std::ofstream(file_);
+} catch (const std::runtime_error&) {  // `doctor` has no record then, but the gateway's log says the same
+  lock_.reset();
+  return {};
 }
 
-void ServedCertificate::record(const std::filesystem::path& chain_file, std::time_t end) const {
-  if (lock_) std::ofstream(file_) << end << ' ' << std::filesystem::absolute(chain_file) << '\n';
+void GatewayRecord::note_certificate(const std::filesystem::path& chain_file, std::time_t end) {
+  open(kCertificate) << end << ' ' << std::filesystem::absolute(chain_file) << '\n';
+}
+
+void GatewayRecord::note_few_files(std::uint64_t limit, std::uint64_t needed) {
+  open(kFewFiles) << limit << ' ' << needed << '\n';
 }
 
 std::optional<Finding> certificate_finding(const std::filesystem::path& chain_file, std::time_t end) {
@@ -59,18 +77,13 @@ std::optional<Finding> certificate_finding(const std::filesystem::path& chain_fi
 
 static std::vector<Finding> certificate_findings(const std::filesystem::path& cluster_dir) {
   std::vector<Finding> findings;
-  for (unsigned number = 1;; ++number) {
-    const std::filesystem::path file = certificate_record(cluster_dir, number);
-    const FileDescriptor record(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    if (!record.is_open()) return findings;
-    if (::flock(record.get(), LOCK_SH | LOCK_NB) == 0) continue;  // its gateway has stopped
+  for (std::istringstream& record : records_of_running_gateways(cluster_dir, kCertificate)) {
     std::time_t end = 0;
     std::filesystem::path chain_file;
-    if (!(std::istringstream(read_state_file(file)) >> end >> chain_file)) continue;
-    if (std::optional<Finding> finding = certificate_finding(chain_file, end)) {
-      findings.push_back(std::move(*finding));
-    }
+    if (!(record >> end >> chain_file)) continue;
+    if (std::optional<Finding> finding = certificate_finding(chain_file, end)) findings.push_back(std::move(*finding));
   }
+  return findings;
 }
 
 std::vector<std::filesystem::path> discarded_events_in(const std::filesystem::path& follower) {
@@ -96,6 +109,31 @@ std::vector<Finding> follower_findings(const std::filesystem::path& cluster_dir)
     }
   }
   return findings;
+}
+
+std::vector<Finding> low_file_limits(const HealthCheck& health_check) {
+  const auto fix = [](std::uint64_t needed) {
+    return fmt::format("raise ulimit -n to {}, and start it again", needed);
+  };
+  std::vector<Finding> warnings;
+  for (const auto& [id, report] : health_check.group.reports) {
+    const std::uint64_t limit = figure_of(report.debug_counters, std::string("open_file_limit"));
+    if (limit == 0 || limit >= kDescriptorsOfReplica) continue;
+    warnings.push_back(
+        {"few_files", id,
+         fmt::format("replica {} may open {} files, which lowers its limits; it takes {} connections of clients",
+                     id.value, limit, client_connection_limits(limit).admitted),
+         fix(kDescriptorsOfReplica)});
+  }
+  for (std::istringstream& record : records_of_running_gateways(health_check.cluster.dir, kFewFiles)) {
+    std::uint64_t limit = 0, needed = 0;
+    if (!(record >> limit >> needed)) continue;
+    warnings.push_back(
+        {"few_files", std::nullopt,
+         fmt::format("a gateway may open {} files, which lowers its limits on connections or streams", limit),
+         fix(needed)});
+  }
+  return warnings;
 }
 
 std::vector<Finding> unfit_volumes(const ClusterDir& cluster) {

@@ -4,6 +4,7 @@
 
 #include <ctime>
 #include <filesystem>
+#include <fstream>
 #include <vector>
 
 #include "admin/files.hpp"
@@ -12,14 +13,20 @@
 
 namespace breakwater {
 
-// A gateway's record of the certificate that it serves: the file followers/certificate-N in its cluster directory. It
-// counts only while the gateway holds its lock. A gateway that cannot write there has no record. One thread.
-class ServedCertificate {
+// What a gateway tells `doctor`: a file such as followers/certificate-N in its cluster directory. It counts only while
+// the gateway holds its lock. A gateway that cannot write there has no record. One thread.
+class GatewayRecord {
  public:
-  explicit ServedCertificate(const std::filesystem::path& cluster_dir);
-  void record(const std::filesystem::path& chain_file, std::time_t end) const;
+  explicit GatewayRecord(std::filesystem::path cluster_dir) : cluster_dir_(std::move(cluster_dir)) {}
+
+  // One record is for one of these.
+  void note_certificate(const std::filesystem::path& chain_file, std::time_t end);
+  void note_few_files(std::uint64_t limit, std::uint64_t needed);
 
  private:
+  std::ofstream open(std::string_view kind);
+
+  const std::filesystem::path cluster_dir_;
   std::filesystem::path file_;
   std::optional<FileLock> lock_;
 };
@@ -35,6 +42,9 @@ std::filesystem::path unused_name_for_discarded_events(const std::filesystem::pa
 
 // Returns the findings about the certificates and the discarded events of the gateways and feeds in this directory.
 std::vector<Finding> follower_findings(const std::filesystem::path& cluster_dir);
+
+// Returns a warning for each replica, and each gateway of this directory, that has too few descriptors for its limits.
+std::vector<Finding> low_file_limits(const HealthCheck& health_check);
 
 // Returns one warning for each store of this machine whose volume may lose synced votes (docs/operate/capacity.md,
 // "Volumes"). A warning changes no verdict: the group works until the power fails.

@@ -55,7 +55,9 @@ CommandResult diagnosis_result(const HealthCheck& health_check, const Diagnosis&
     json["stores"][std::to_string(id.value)] = store_json(report);
   add_store_checks(text, health_check.group);
   json["findings"] = add_findings(text, diagnosis.findings, "");
-  json["warnings"] = add_findings(text, unfit_volumes(health_check.cluster), "warning: ");
+  std::vector<Finding> warnings = unfit_volumes(health_check.cluster);
+  warnings.append_range(low_file_limits(health_check));
+  json["warnings"] = add_findings(text, warnings, "warning: ");
   return {json, text};
 }
 

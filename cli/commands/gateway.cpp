@@ -1,5 +1,4 @@
 // gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -104,9 +103,8 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
 std::size_t own_files(const ClusterDir& cluster) { return 256 + 64 * cluster.config.replicas.size(); }
 
 void expect_files_for(const ClusterDir& cluster) {
-  const rlim_t needed = std::max<rlim_t>(1024, own_files(cluster) + 256);
-  rlimit files{};
-  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
+  const std::size_t needed = std::max<std::size_t>(1024, own_files(cluster) + 256);
+  if (open_file_limit() < needed)
     throw user_error("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed);
 }
 
@@ -142,7 +140,14 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
 
-  gateway::HttpServer server(a.listen, own_files(cluster));
+  const gateway::Capacity capacity(open_file_limit(), own_files(cluster));
+  gateway::HttpServer server(a.listen, capacity);
+  GatewayRecord for_doctor(cluster.dir);
+  if (capacity.files < capacity.needed_files) {
+    warn("with {} open files, this gateway takes {} connections and {} streams; raise ulimit -n to {}", capacity.files,
+         capacity.kept_alive, capacity.streams, capacity.needed_files);
+    for_doctor.note_few_files(capacity.files, capacity.needed_files);
+  }
   // Under fault injection, the dashboard's token goes into logs, so it must not outlive the process.
   Tokens tokens;
   if (!kHasLab || !cluster.config.fault_injection) tokens.dashboard.keep_in_file(cluster.dir);
@@ -194,7 +199,7 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (!a.page.empty()) return export_page(options, a, event_buffer);
   end_silence_watch();
   queue_stderr();
-  gateway::HttpServer server(a.listen);
+  gateway::HttpServer server(a.listen, {open_file_limit(), 0});
   Tokens tokens;
   tokens.dashboard.keep_in_file(std::nullopt);  // a recording may be of a real group's log
   const gateway::Auth auth{tokens.gateway.text(), tokens.dashboard.text(), trusts_direct_calls(a, server)};

@@ -5,6 +5,7 @@
 #include "cli/lab/simulator_options.hpp"
 #include "lab/pages/lab_site.hpp"
 #include "lab/scenario/file.hpp"
+#include "node/os/scheduling.hpp"
 #include "sdk/config/shell_path.hpp"
 
 namespace breakwater::cli {
@@ -26,7 +27,7 @@ std::optional<scenario::Scenario> read_opening(const std::string& name) {
 
 int serve_lab(const GlobalOptions& options, const LabArguments& a) {
   const std::optional<scenario::Scenario> opening = read_opening(a.file);
-  gateway::HttpServer server(a.listen);
+  gateway::HttpServer server(a.listen, {open_file_limit(), 0});
   if (!server.is_on_loopback()) warn("whoever reaches {} can keep the lab and one processor busy", a.listen);
   gateway::HttpServer::Handler site = scenario::make_lab_site(server, opening);
 

@@ -12,7 +12,7 @@ namespace breakwater::gateway {
 // must not run afterwards.
 class ReadReplica {
  public:
-  static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some waiters' callers have hung up
+  static constexpr std::size_t kMaxWaiting = 4 * Capacity::kMaxKeptAlive;  // some waiters' callers have hung up
 
   ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout)
       : server_(server), timeout_(timeout), learner_(std::move(learner)) {}

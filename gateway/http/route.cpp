@@ -131,12 +131,13 @@ void Auth::serve(const Route& route, RouteCall call) const {
   if (!grants(route.access, call.request))
     return call.respond(no_token_response(advice_for(route.access, trusts_direct_calls)));
   call.may_see_names = route.access != Access::anyone || grants(Access::either_token, call.request);
-  const bool needs_token = call.may_see_names && (!trusts_direct_calls || is_forwarded(call.request));
-  if (!needs_token || route.method != "GET") return route.handler(call);
+  if (!call.may_see_names || route.method != "GET") return route.handler(call);
 
   const Access access = route.access == Access::anyone ? Access::either_token : route.access;
   const HttpServer::Respond respond = [*this, access, &request = call.request, send = call.respond](HttpResponse out) {
-    send(out.more ? while_granted(std::move(out), *this, access, request) : std::move(out));
+    out.is_for_token_holder = true;
+    const bool needs_token = !trusts_direct_calls || is_forwarded(request);
+    send(out.more && needs_token ? while_granted(std::move(out), *this, access, request) : std::move(out));
   };
   route.handler({call.request, std::move(call.words), respond, call.may_see_names});
 }

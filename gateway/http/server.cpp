@@ -4,7 +4,6 @@
 #include <fmt/chrono.h>
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
-#include <sys/resource.h>
 
 #include <array>
 #include <ctime>
@@ -38,27 +37,12 @@ using SteadyClock = std::chrono::steady_clock;
 
 namespace {
 
-constexpr int kBacklog = HttpServer::kMaxConnections / 2;
+constexpr int kBacklog = Capacity::kMaxKeptAlive / 2;
 constexpr std::size_t kReadBytes = 4096;
 // When the server stops, a request may be on its way on a connection that looks idle.
 constexpr std::chrono::milliseconds kIdleTimeoutWhenStopping{500};
 // A caller has this long to send its request, before a new connection may evict it.
 constexpr std::chrono::milliseconds kEvictionGrace{500};
-
-// One spare connection may be open for this many kept-alive ones, so that new callers get an answer.
-constexpr std::size_t kKeptAlivePerSpare = 8;
-constexpr std::size_t with_spares(std::size_t kept_alive) { return kept_alive + kept_alive / kKeptAlivePerSpare; }
-constexpr std::size_t without_spares(std::size_t all) { return all * kKeptAlivePerSpare / (kKeptAlivePerSpare + 1); }
-
-// Connections get two thirds of the descriptors for callers, so that streams get at least the other third.
-constexpr std::size_t files_of_connections(std::size_t files) { return files * 2 / 3; }
-
-// How many file descriptors callers may use. The rest of the process needs some too.
-std::size_t files_of_callers(std::size_t own_files) {
-  rlimit files{};
-  const std::size_t all = ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 4;
-  return all - std::min(all, std::max(own_files, all / 4));
-}
 
 // RFC 9110, §5.6.7. The program keeps the locale "C", so the names are English.
 std::string date_now() { return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr))); }
@@ -93,23 +77,21 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail) {
 struct HttpServer::Inner {
   using Connections = std::list<Connection*>;
 
-  explicit Inner(std::size_t files)
-      : max_connections(std::min(with_spares(kMaxConnections), files_of_connections(files))),
-        max_kept_alive(without_spares(max_connections)),
-        max_streams(std::min(kMaxStreams, files - max_connections)) {}
+  explicit Inner(const Capacity& limits) : capacity(limits) {}
 
   // Connections live in the handlers that `io` holds. So the members that they refer to are declared before `io`.
-  const std::size_t max_connections, max_kept_alive, max_streams;
+  const Capacity capacity;
   std::uint64_t slot = 0;
   std::string date;
   std::size_t unsent_bytes = 0;
   std::size_t reserved = 0;  // connections under reserve_connection() whose response is not made yet
   Connection* in_handler = nullptr;
-  Connections open;        // the oldest first
-  Connections streams;     // the next to be asked first; they are not in `open`
-  Connections waiting;     // those that wait for their client to send or to read, the longest wait first
-  Connections idle;        // those between two requests, the longest idle first
-  Connections kept_alive;  // those that stay open after a response
+  Connections open;          // the oldest first
+  Connections streams;       // the next to be asked first; they are not in `open`
+  Connections of_strangers;  // the streams of callers without a token, the oldest first
+  Connections waiting;       // those that wait for their client to send or to read, the longest wait first
+  Connections idle;          // those between two requests, the longest idle first
+  Connections kept_alive;    // those that stay open after a response
   std::size_t streams_to_poll = 0;
   SteadyClock::time_point next_warning;
   std::optional<SteadyClock::time_point> stopping_since;
@@ -126,6 +108,7 @@ struct HttpServer::Inner {
   void admit(Tcp::socket socket);
   bool evict_from(const Connections& connections);
   bool evict() { return evict_from(idle) || evict_from(open); }
+  bool make_room_for_stream(bool is_for_token_holder);
   void limit_unsent_bytes();
   void poll_streams();
   void stop_accepting();
@@ -162,8 +145,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool is_at_rest() { return (is_draining_ || (reader_ && !has_begun_request())) && !kernel_holds_output(); }
 
   bool reserve() {
-    const std::size_t for_writes = (server_.max_connections - server_.max_kept_alive) / 2;
-    if (server_.reserved >= server_.max_kept_alive + (request_->method == "GET" ? 0 : for_writes)) return false;
+    const std::size_t for_writes = (server_.capacity.connections - server_.capacity.kept_alive) / 2;
+    if (server_.reserved >= server_.capacity.kept_alive + (request_->method == "GET" ? 0 : for_writes)) return false;
     if (!std::exchange(is_reserved_, true)) ++server_.reserved;
     return true;
   }
@@ -225,7 +208,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   // Whether this connection may stay open. The same ones keep that right, because reconnecting everybody is costly.
   bool keep_alive() {
-    if (server_.kept_alive.size() < server_.max_kept_alive) kept_.move_to(server_.kept_alive, this);
+    if (server_.kept_alive.size() < server_.capacity.kept_alive) kept_.move_to(server_.kept_alive, this);
     return kept_.is_in(server_.kept_alive);
   }
   void end_reservation() {
@@ -342,7 +325,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void write(const HttpResponse& response) {
     const bool is_stream = response.more && !framing_.is_head;
-    if (is_stream && server_.streams.size() >= server_.max_streams)
+    if (is_stream && !server_.make_room_for_stream(response.is_for_token_holder && socket_.is_open()))
       return write(unavailable("overloaded", "too many streams are open; try again, or use another gateway"));
     end_reservation();
     const std::shared_ptr<HttpRequest> request = std::move(request_);
@@ -363,6 +346,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     in_.shrink_to_fit();
     entry_.move_to(server_.streams, this);
     kept_.remove();
+    if (!response.is_for_token_holder) kept_.move_to(server_.of_strangers, this);
     size_kernel_buffer_for_stream();
     socket_.async_wait(Tcp::socket::wait_error, [self = shared_from_this()](const Failure&) {
       if (self->more_) self->close();
@@ -428,7 +412,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   Inner& server_;
   Tcp::socket socket_;
   asio::steady_timer lingering_{server_.io};
-  Entry entry_, wait_, kept_;  // in `open` or `streams`; in `waiting` or `idle`; in `kept_alive`
+  Entry entry_, wait_, kept_;  // in `open` or `streams`; in `waiting` or `idle`; in `kept_alive` or `of_strangers`
   SteadyClock::time_point accepted_at_ = SteadyClock::now(), waiting_since_, asked_at_;
   SteadyClock::time_point reserved_until_;  // when its last reserved response was made
   boost::beast::flat_buffer in_;            // received, and not used yet
@@ -449,7 +433,7 @@ void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
   constexpr int kAtOnce = 64;  // accepting one per turn would drain a backlog too slowly under load
   if (!acceptor.is_open()) return;
   accept_backlog(acceptor, kAtOnce);
-  if (open.size() >= max_connections && !evict()) return accept_later(acceptor);
+  if (open.size() >= capacity.connections && !evict()) return accept_later(acceptor);
 
   acceptor.async_accept([this, &acceptor](const Failure& failure, Tcp::socket socket) {
     if (!failure) admit(std::move(socket));
@@ -472,14 +456,14 @@ void HttpServer::Inner::accept_later(Tcp::acceptor& acceptor) {
 
 void HttpServer::Inner::accept_backlog(Tcp::acceptor& acceptor, int at_most) {
   Failure failure;
-  for (int i = 0; i < at_most && !failure && open.size() < max_connections; ++i) {
+  for (int i = 0; i < at_most && !failure && open.size() < capacity.connections; ++i) {
     Tcp::socket socket = acceptor.accept(failure);
     if (!failure) admit(std::move(socket));
   }
 }
 
 void HttpServer::Inner::admit(Tcp::socket socket) {
-  if (open.size() >= max_kept_alive) evict_from(idle);
+  if (open.size() >= capacity.kept_alive) evict_from(idle);
   std::make_shared<Connection>(*this, std::move(socket))->read_request();
 }
 
@@ -490,6 +474,11 @@ bool HttpServer::Inner::evict_from(const Connections& connections) {
   if (found == connections.end()) return false;
   (*found)->close();
   return true;
+}
+
+bool HttpServer::Inner::make_room_for_stream(bool is_for_token_holder) {
+  if (streams.size() >= capacity.streams && is_for_token_holder && !of_strangers.empty()) of_strangers.front()->close();
+  return streams.size() < capacity.streams;
 }
 
 // Callers that do not read their responses lose their connections: the oldest first, and reserved ones last.
@@ -553,8 +542,8 @@ std::size_t HttpServer::open_streams() const { return inner_->streams.size(); }
 bool HttpServer::reserve_connection() { return inner_->in_handler->reserve(); }
 void HttpServer::set_slot(std::uint64_t slot) { inner_->slot = slot; }
 
-HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
-    : inner_(std::make_unique<Inner>(files_of_callers(own_files))) {
+HttpServer::HttpServer(const std::string& listen, const Capacity& capacity)
+    : inner_(std::make_unique<Inner>(capacity)) {
   const std::size_t colon = std::min(listen.rfind(':'), listen.size());
   std::string host = listen.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "gateway/http/capacity.hpp"
 #include "gateway/http/json.hpp"
 #include "gateway/http/tls.hpp"
 
@@ -39,6 +40,8 @@ struct HttpResponse {
   std::string reason = {};  // the `reason` of a problem(), for the metrics
   // True for a stream that never ends, and that its caller can resume. A stopping server ends it between two texts.
   bool is_endless = false;
+  // If all streams are taken, one for a caller with a token ends one for a caller without. Any other gets 503.
+  bool is_for_token_holder = false;
 };
 struct StreamAborted : std::exception {};
 
@@ -55,12 +58,6 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail);
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
-  // Beyond this many connections, the server closes idle ones, and closes new ones after their response. An eighth more
-  // may be open, so that new callers get an answer. Beyond that it closes the oldest, but see reserve_connection().
-  // Connections get at most two thirds of the file descriptors that are left for callers.
-  static constexpr std::size_t kMaxConnections = 1024;
-  // Streams do not count as connections, and get the rest of those descriptors. A stream beyond the limit gets 503.
-  static constexpr std::size_t kMaxStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
   static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxFields = 128, kMaxBodyBytes = 64 * 1024;
@@ -76,9 +73,8 @@ class HttpServer {
   // request that it cannot parse, the method and the path may be empty. HEAD appears as GET.
   using Observer = std::function<void(const HttpRequest&, const HttpResponse&, std::chrono::microseconds)>;
 
-  // `listen` is HOST:PORT; port 0 takes a free one. The server leaves `own_files` descriptors, and at least a quarter
-  // of all, to the rest of the process. Throws UserError.
-  explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
+  // `listen` is HOST:PORT; port 0 takes a free one. Throws UserError.
+  HttpServer(const std::string& listen, const Capacity& capacity);
   ~HttpServer();
 
   // Serves HTTPS in place of HTTP. Call it before run(). `certificate` must outlive the server's connections.

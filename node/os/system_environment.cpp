@@ -58,6 +58,7 @@ class SystemEnvironment final : public Environment {
     report.rss_bytes = resident_bytes();
     report.processor_us = processor_time_us();
     read_processor_meter().add_to(report);
+    report.debug_counters["open_file_limit"] = open_file_limit();
     report.debug_counters["dropped_log_lines"] = dropped_log_lines();
   }
 };

@@ -139,6 +139,21 @@ class Connections(SharedApiTest):
         newcomer.sendall(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
         self.assertEqual(newcomer.recv(12), b"HTTP/1.1 200")
 
+    def test_streams_without_a_token_yield_to_the_feed_and_a_low_limit_is_reported(self):
+        self.cluster.open("X", "C", 3000)
+        self.start_gateway(prefix=["prlimit", "--nofile=1024:1024"])
+        self.assertIn("raise ulimit -n", self.gateway.process.stderr.readline())
+        self.assertIn("few_files", [warning["cause"] for warning in self.cluster.ask("doctor")["warnings"]])
+        wait_until(lambda: self.exchange("GET", "/v1/voyages/X")[0] == 200, "the gateway has the voyage")
+        statuses = set()
+        while b"HTTP/1.1 503" not in statuses:
+            stranger = self.enterContext(socket.socket())
+            stranger.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+            stranger.connect(("127.0.0.1", self.gateway.port))
+            stranger.sendall(b"GET /v1/voyages/X HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            statuses.add(stranger.recv(12))
+        self.assertEqual(self.exchange("GET", "/v1/changes?follow=false")[0], 200)
+
     def test_idle_connections_keep_nobody_out_and_many_callers_share_one_command(self):
         self.start_gateway("--timeout", 60)
         idle = [self.connect() for _ in range(1200)]
