@@ -14,6 +14,8 @@ Work& Work::operator+=(const Work& other) {
         &Work::own_us,   &Work::machine_us, &Work::idle_us,       &Work::stolen_us,  &Work::others_us})
     this->*count += other.*count;
   std::ranges::transform(phase_us, other.phase_us, phase_us.begin(), std::plus());
+  loop_running_us += other.loop_running_us;
+  loop_waiting_us += other.loop_waiting_us;
   std::ranges::transform(activity_us, other.activity_us, activity_us.begin(), std::plus());
   has_all_activities &= other.has_all_activities;
   return *this;

@@ -29,7 +29,9 @@ struct Work {
   double busiest_us = 0, own_us = 0;                                 // the busiest replica; all replicas and clients
   double machine_us = 0, idle_us = 0, stolen_us = 0, others_us = 0;  // the machine's total, and its parts
   std::array<double, kActivityNames.size()> activity_us{};           // the parts of `own_us`
-  bool has_all_activities = true;                                    // a replica of an older build does not tell them
+  double loop_running_us = 0,
+         loop_waiting_us = 0;      // of the main threads of the replicas: on a core, and waiting for one
+  bool has_all_activities = true;  // a replica of an older build does not tell them
 
   Work& operator+=(const Work& other);
   double per_booking(double Work::* count) const { return quotient(this->*count, bookings); }

@@ -41,7 +41,10 @@ void add_breakdown(bench::Work& work, const StatusReport& before, const StatusRe
 
   const ActivityTotals activities = ActivityTotals::in(after);
   work.has_all_activities &= activities.us != ActivityTotals().us;
-  add_growth(work.activity_us, ActivityTotals::in(before).us, activities.us);
+  const ActivityTotals earlier = ActivityTotals::in(before);
+  add_growth(work.activity_us, earlier.us, activities.us);
+  work.loop_running_us += growth(earlier.loop_running_us, activities.loop_running_us);
+  work.loop_waiting_us += growth(earlier.loop_waiting_us, activities.loop_waiting_us);
 }
 
 void add_counts(bench::Work& work, const StatusReport& before, const StatusReport& after) {

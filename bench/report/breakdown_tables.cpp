@@ -99,6 +99,11 @@ void add_breakdown_table(std::vector<BreakdownTable>& tables, const Json& result
       add_cell(fields.sum);
       for (const std::size_t part : parts) add_cell(fields.path_of(part));
       if (field_at(c, "valid") == false) point.remarks.push_back(point.rows[i].front() + ": INVALID");
+      if (const double share = number_at(c, "core_wait_share"); share > 0.5 && fields.sum == "mean_ms") {
+        point.remarks.push_back(fmt::format(
+            "{}: these phases mostly show a lack of cores; a replica with work waited for one {:.0f} % of the time",
+            point.rows[i].front(), 100 * share));
+      }
       if (number_at(c, fields.path_of(0)) < 0) {
         point.remarks.push_back(point.rows[i].front() +
                                 ": the way in and out is negative, because the leader's phases end after the call, or "
@@ -125,11 +130,11 @@ std::vector<BreakdownTable> breakdown_tables(const Json& result) {
       "clock: admission until it has "
       "authenticated the request, the wait until it proposes a slot, each round of votes with its syncs, and execution "
       "until it replies. What remains of the clients' latency is the way in and out.");
-  add_breakdown_table(
-      tables, result, activities, fmt::format("Where a {}'s processor time goes, in µs", unit_of(result)),
-      "This is the time of all replicas and clients together, in the kernel too. Messages include TLS and all threads "
-      "of ZeroMQ and of the client library, and the store includes checkpoints. Other is the engines' own logic, and "
-      "the load's.");
+  add_breakdown_table(tables, result, activities,
+                      fmt::format("Where a {}'s processor time goes, in µs", unit_of(result)),
+                      "This is the time of all replicas and clients together, in the kernel too. Messages are the "
+                      "measured time of sending and receiving, with TLS and ZeroMQ's thread. The store includes "
+                      "checkpoints. Other is the rest: the logic of the engines, the clients and the load.");
   return tables;
 }
 

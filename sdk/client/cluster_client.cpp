@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/activity.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
@@ -65,6 +66,7 @@ ClusterClient::~ClusterClient() {
 }
 
 void poll_clients(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
+  const ActivityScope scope(Activity::messages);
   std::vector<ClientTransport*> transports;
   transports.reserve(clients.size());
   const auto begun = ClientProxy::Clock::now();

@@ -46,6 +46,7 @@ class WhereTheTimeGoes(Experiment):
             self.assertEqual(float(row["phase_execution_ms"]), case["phases"]["execution"])
             self.assertAlmostEqual(case["bookings_per_slot"], 1, delta=0.2)
 
+            self.assertTrue(0 < case["core_wait_share"] < 1)
             parts = case["cpu_us_by_activity"]
             self.assertAlmostEqual(sum(parts.values()) / case["cpu_us_per_command"], 1, delta=0.05)
             self.assertEqual(parts["signing"] > 0, case["signed_votes"], parts)
@@ -141,11 +142,11 @@ class Crowd(Experiment):
     @full_tier
     def test_it_connects_with_the_descriptors_that_it_keeps(self):
         one_core = ("taskset", "--cpu-list", min(os.sched_getaffinity(0)))  # so that the handshakes are slow
-        (case,) = self.ask(*self.WORDS, prefix=("prlimit", "--nofile=4800", *one_core))["cases"]
+        (case,) = self.ask(*self.WORDS, prefix=("prlimit", "--nofile=1700", *one_core))["cases"]
         self.assertGreater(case["throughput_per_s"], 0)
 
     def test_a_limit_that_is_too_low_is_refused_at_once(self):
-        bench = self.begin(*self.WORDS, prefix=("prlimit", "--nofile=4096"))
+        bench = self.begin(*self.WORDS, prefix=("prlimit", "--nofile=1500"))
         expect_refusal(self.cluster.finish(bench, None), "ulimit -n")
 
 

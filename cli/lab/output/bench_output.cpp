@@ -164,6 +164,7 @@ Json figures_json(const Measurement& measured) {
           {"requests_per_slot", rounded(quotient(work.requests, work.slots))},
           {"commands_per_request", rounded(quotient(work.bookings, work.requests))},
           {"hand_overs", work.hand_overs},
+          {"core_wait_share", rounded(quotient(work.loop_waiting_us, work.loop_waiting_us + work.loop_running_us))},
           {"machine_idle_share", rounded(quotient(work.idle_us, work.machine_us))},
           {"machine_stolen_share", rounded(quotient(work.stolen_us, work.machine_us))},
           {"valid_windows", measured.valid_windows()},
