@@ -1,7 +1,7 @@
 // Sockets that carry the bytes of TCP connections without interpreting them. Internal to net/.
 //
-// Clients and the client port use plain sockets (tcp_connector.hpp, server/tcp_acceptor.hpp). Members reach each other
-// through ZeroMQ (server/zmq_sockets.hpp). TLS, frames and all limits lie above these interfaces.
+// Clients and the client port use plain sockets (TcpConnector, make_tcp_acceptor()). Members reach each other through
+// ZeroMQ (ZmqSockets). TLS, frames and all limits lie above these interfaces.
 #pragma once
 
 #include "net/transport/unread_bytes.hpp"
@@ -83,7 +83,7 @@ class Acceptor : public StreamSocket {
   virtual void unbind() = 0;
   // Ends the connection. The caller ignores any later piece of it.
   virtual void close(Route route) = 0;
-  // A connection gets one piece of 8 KiB in each turn. This gives it another, if it has more bytes.
+  // At the client port, a connection gets one piece in each turn. This gives it another, if it has more bytes.
   virtual void read_on(Route) {}
   // Call it after the pieces of each turn, and at least every kPollInterval.
   virtual void maintain(Clock::time_point now) = 0;

@@ -133,8 +133,9 @@ class Replays(ClusterTest):
                 summary = json.loads(cluster.finish(replay, expect=3).stdout)
                 cluster.stop()
                 slots = max((slots_of(cluster, replica) for replica in (0, 1)), key=len)
-                ran = sum(command["command"]["kind"] != "open" for slot in slots for command in slot["commands"])
-                self.assertTrue(0 < ran <= summary["commands"], (ran, summary))
+                kinds = [command["command"]["kind"] for slot in slots for command in slot["commands"]]
+                ran = sum(kind not in ("open", "show") for kind in kinds)  # `replay` looks for its ids first
+                self.assertTrue(0 < ran <= summary["commands"], (set(kinds), ran, summary))
                 return summary["unknown"]
 
         for number in (signal.SIGINT, signal.SIGTERM):

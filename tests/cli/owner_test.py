@@ -12,6 +12,7 @@ USER = 54321
 class Owner(ClusterTest):
     def test_no_command_leaves_a_file_of_root(self):
         cluster, outside = self.cluster, self.cluster.tmp / "outside"
+        cluster.tmp.chmod(0o755)  # some commands act as the owner
         for directory in cluster.dir, outside:
             directory.mkdir()
             os.chown(directory, USER, USER)
@@ -24,7 +25,7 @@ class Owner(ClusterTest):
         cluster.run("changes", "--to", f"sqlite:{outside}/books.db")
         cluster.run("client", "add", "site", "--role", "desk")
         cluster.change("--rotate", 1)
-        cluster.run("store", "copy", cluster.dir / "copies")
+        cluster.run("store", "copy", "--id", 0, cluster.dir / "copies")
 
         self.assertEqual([file for file in cluster.dir.rglob("*") if file.lstat().st_uid != USER], [])
         self.assertEqual((outside / "books.db").stat().st_uid, 0)

@@ -330,7 +330,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
 BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
   TestReplica& zero = group.nodes[0];
-  std::vector<TcpSocket> silent(kReplicaConnectionLimits.handshakes + 40);
+  std::vector<TcpSocket> silent(kReplicaConnectionLimits.admitted + kReplicaConnectionLimits.unauthenticated + 40);
   for (TcpSocket& socket : silent) socket.connect(zero.replica_port);
   BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections >= 40; }));
   BOOST_REQUIRE(group.until([&] { return group.start(1); }, [&] { group.nodes[1].transport.reset(); }));

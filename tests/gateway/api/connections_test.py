@@ -97,6 +97,8 @@ class Connections(SharedApiTest):
         self.gateway.stop()
 
     def test_streams_that_nobody_reads_take_little_memory(self):
+        # Another case has made an event of 600 KB. With that, the gateway would end these streams for their memory.
+        first = max(replica["executed"] for replica in self.cluster.ask("status")["replicas"])
         for number in range(30):  # their events have 2 MB
             self.cluster.open(f"long-{number}", "x" * 58, 1000)
         self.start_gateway("--timeout", 60)
@@ -105,7 +107,8 @@ class Connections(SharedApiTest):
         streams = [self.connect() for _ in range(200)]
         for stream in streams:
             stream.sendall(
-                b"GET /v1/changes HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n" % self.token.encode()
+                b"GET /v1/changes?after=%d HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n\r\n"
+                % (first, self.token.encode())
             )
         held = {}  # on a busy machine, the first stream times out before the last is held up
 

@@ -74,17 +74,16 @@ class Journal(ApiTest):
             self.put(201, number)
             slots.append(self.slot)
         self.read(200, "/v1/voyages")
-        for lost, before, whole in (
-            (slots[1], slots[0], slots[1]),
-            (slots[4], slots[2], slots[4]),
-        ):  # in the middle, and the last
+        whole = self.exchange("GET", "/v1/changes?follow=false")
+        for lost, before in (slots[1], slots[0]), (slots[4], slots[2]):  # in the middle, and the last
             with (
                 contextlib.closing(sqlite3.connect(self.cluster.dir / "followers/gateway-1/events.sqlite")) as journal,
                 journal,
             ):
                 journal.execute("DELETE FROM events WHERE slot = ?", [lost])
             self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={before}"), "journal")
-            self.events(f"/v1/changes?follow=false&after={whole}")
+            wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "the gateway has mended its journal")
+            self.assertEqual(self.exchange("GET", "/v1/changes?follow=false"), whole)
         for has_span in (True, False):
             self.gateway.stop()
             if not has_span:
@@ -104,12 +103,13 @@ class Journal(ApiTest):
     def test_a_file_that_is_emptied_is_filled_again(self):
         self.cluster.launch()
         self.start_gateway()
+        copy = self.cluster.dir / "followers/gateway-1"
         for number, name in enumerate(("events.sqlite", "events.sqlite-shm")):
             self.put(201, number)
             self.read(200, "/v1/voyages")
             events = self.events()
-            (self.cluster.dir / "followers/gateway-1" / name).write_bytes(b"")
-            wait_until(lambda: "is filled again" in self.gateway.process.stderr.readline(), "the gateway notices")
+            (copy / name).write_bytes(b"")
+            wait_until(lambda before=number: len(list(copy.glob("store.former*"))) > before, "the gateway notices")
             wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "the gateway is ready")
             self.assertEqual(self.events(), events)
 

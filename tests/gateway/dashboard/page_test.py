@@ -86,7 +86,7 @@ class Live(BrowserTest):
         self.browser.open(link)
         self.see("#when", "not live: as it was")
         self.browser.click("#pause")
-        self.assertEqual(self.browser.run("return location.href"), self.url + "/#")
+        self.assertEqual(self.browser.run("return location.href"), self.gateway.url + "/#")
 
     @full_tier
     def test_two_convicted_replicas_compromise_the_group_until_a_reset(self):
