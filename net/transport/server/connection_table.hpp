@@ -52,8 +52,8 @@ class HandshakeQuota {
  public:
   using Clock = std::chrono::steady_clock;
   using Id = ConnectionTable::Id;
-  static constexpr int kBurst = 32;     // an idle port saves up so many handshakes
-  static constexpr int kTimeShare = 4;  // as a divisor
+  static constexpr int kBurst = 32;      // an idle port saves up so many handshakes
+  static constexpr int kTimeShare = 12;  // as a divisor
   explicit HandshakeQuota(std::size_t per_s)
       : interval_(Clock::duration(std::chrono::seconds(1)) / static_cast<Clock::rep>(per_s)) {}
 
