@@ -120,7 +120,8 @@ void Journal::check() {
   std::uint64_t next = kept.span.pruned_to;
   database_->run("SELECT slot, mark, '', '', sum FROM marks ORDER BY slot", {},
                  [&](std::span<const std::string_view> row) {
-                   if (checked(row).a != next || next++ > kept.span.last) throw UserError(kDamaged);
+                   if (checked(row).a != next || next > kept.span.last) throw UserError(kDamaged);
+                   ++next;
                    return true;
                  });
 }

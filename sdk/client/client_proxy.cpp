@@ -130,6 +130,7 @@ std::optional<RequestNumber> ClientProxy::spent(bool has_waited) const {
 // one, because a deadline that is too early only costs a second attempt.
 AgreedTime ClientProxy::group_time() const {
   std::vector<AgreedTime> times;
+  times.reserve(claimed_times_.size());
   for (const auto& [replica, time] : claimed_times_) times.push_back(time);
   std::ranges::sort(times);
   return times[(times.size() - 1) / 2];

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "admin/files.hpp"
+#include "crypto/hash/digest.hpp"
 #include "gateway/feed/event_recorder.hpp"
 #include "gateway/feed/shared_copies.hpp"
 #include "replica/reconfig/history_digest.hpp"
@@ -77,7 +78,7 @@ BOOST_AUTO_TEST_CASE(a_learner_that_took_a_checkpoint_cannot_confirm_a_mark_of_i
 
 BOOST_AUTO_TEST_CASE(a_reader_gets_a_free_copy_that_has_its_next_events) {
   const testing::Scratch scratch{testing::fast_temp_directory()};
-  const std::filesystem::path followers = scratch.path();
+  const std::filesystem::path& followers = scratch.path();
   const auto add_copy = [&](const char* name, std::uint64_t retention) {
     create_directory(followers / name);
     Follower("abcd", retention).journal.copy_to(followers / name / "events.sqlite");
