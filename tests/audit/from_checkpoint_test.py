@@ -28,7 +28,8 @@ class WithoutSlot1(ClusterTest):
     def test_the_audit_names_the_checkpoint_and_the_slots_that_it_has_recomputed(self):
         self.cluster.launch(settings=FREQUENT_CHECKPOINTS)
         self.cluster.open("early-voyage", "C", 1)
-        Replay(self.cluster, 12, 3 * INTERVAL, "--desks", 1, "--bundle", 1, "--outstanding", 1).expect_all_answered()
+        # More slots than the log window, or the journal of Raft would give slot 1 back.
+        Replay(self.cluster, 12, 9 * INTERVAL, "--desks", 1, "--bundle", 1, "--outstanding", 1).expect_all_answered()
         self.cluster.wait_for_agreement()
         replicas = len(self.cluster.replicas())
         self.cluster.stop()
