@@ -128,7 +128,8 @@ class Claims(ClaimsTest):
         exports = []
         for number, booking in ((1, "order-1"), (2, "order-3")):
             log = self.cluster.replica_dir(number) / "store/wal"
-            damage(log, places_of(booking, log))
+            # One flipped bit would be corrected.
+            damage(log, [place + more for place in places_of(booking, log) for more in (0, 1)])
             file, warnings = self.export("--id", number)
             self.assertIn("is incomplete", warnings)
             exports.append(file)

@@ -19,7 +19,8 @@ class Flips(ClusterTest):
         self.cluster.init("--desks", 8, settings=FREQUENT_CHECKPOINTS)
         for seed in itertools.count(40):
             self.cluster.start()
-            Replay(self.cluster, seed, 1600 if seed == 40 else 300, "--desks", 8).expect_all_answered()
+            words = "--desks", 8, "--id-prefix", f"{seed}-", "--capacity", "default=200"
+            Replay(self.cluster, seed, 1600 if seed == 40 else 300, *words).expect_all_answered()
             self.cluster.stop()
             if self.cluster.ask("store", "check", "--id", 1)["pages"] >= PAGES:
                 break
