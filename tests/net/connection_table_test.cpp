@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(slow_handshakes_get_only_their_share_of_the_time) {
     quota.charge(10ms);
     ++taken;
   }
-  BOOST_TEST(taken * 10ms <= 4s / HandshakeQuota::kTimeShare + 20ms);
+  BOOST_TEST(taken * 10ms <= 4000ms / HandshakeQuota::kTimeShare + 20ms);
   BOOST_TEST(taken >= 30);
 }
 

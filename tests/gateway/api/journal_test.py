@@ -74,7 +74,7 @@ class Journal(ApiTest):
             self.put(201, number)
             slots.append(self.slot)
         self.read(200, "/v1/voyages")
-        whole = self.exchange("GET", "/v1/changes?follow=false")
+        whole = self.events()
         for lost, before in (slots[1], slots[0]), (slots[4], slots[2]):  # in the middle, and the last
             with (
                 contextlib.closing(sqlite3.connect(self.cluster.dir / "followers/gateway-1/events.sqlite")) as journal,
@@ -83,7 +83,7 @@ class Journal(ApiTest):
                 journal.execute("DELETE FROM events WHERE slot = ?", [lost])
             self.assertEqual(self.call(503, "GET", f"/v1/changes?follow=false&after={before}"), "journal")
             wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "the gateway has mended its journal")
-            self.assertEqual(self.exchange("GET", "/v1/changes?follow=false"), whole)
+            self.assertEqual(self.events(), whole)
         for has_span in (True, False):
             self.gateway.stop()
             if not has_span:
