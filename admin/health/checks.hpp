@@ -17,6 +17,7 @@ void check_twins(Examination& exam, const Member& member);
 
 // link_checks.cpp: who hears whom, and how late. A replica that has a finding already is no laggard.
 void check_links(Examination& exam);
+bool are_clients_cut_off(const Examination& exam);  // by fault injection, from too many replicas for an answer
 std::uint32_t check_laggards(Examination& exam);
 void check_agreement(Examination& exam);
 

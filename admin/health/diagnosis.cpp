@@ -104,6 +104,8 @@ Diagnosis judge(Examination& exam, std::uint32_t slow, bool is_other_group) {
     return works ? conclude(exam, Verdict::compromised, summary + "; the group works", margin)
                  : conclude(exam, Verdict::compromised, summary + "; the group does not answer");
   }
+  if (works && probe == ProbeResult::not_tried && are_clients_cut_off(exam))
+    return conclude(exam, Verdict::degraded, "the replicas agree, but clients get no answers", margin);
   if (works) {
     if (exam.findings.empty() && spare != exam.quorums.n - exam.quorums.live_quorum())
       exam.find("changing", {}, "not all replicas counted as voters just now", "run this command again");

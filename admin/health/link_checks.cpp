@@ -6,6 +6,7 @@
 #include "admin/health/checks.hpp"
 #include "admin/health/remedies.hpp"
 #include "core/text/named_replicas.hpp"
+#include "node/monitoring/injected_faults.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater::doctor {
@@ -57,12 +58,31 @@ void check_injected_faults(Examination& exam, std::set<ReplicaId> StatusReport::
             command_for(exam.cluster.dir, "links"));
 }
 
+std::set<ReplicaId> cut_off_from_clients(const Examination& exam) {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : exam.group.reports) {
+    if (exam.cluster.config.fault_injection && report.debug_counters.contains(kCounterOfCutClients)) ids.insert(id);
+  }
+  return ids;
+}
+
 }  // namespace
+
+bool are_clients_cut_off(const Examination& exam) {
+  const std::set<ReplicaId> ids = cut_off_from_clients(exam);
+  const EngineDescriptor& engine = exam.cluster.config.descriptor();
+  if (engine.signs) return !ids.empty() && exam.group.reports.size() - ids.size() < exam.quorums.weak;
+  return std::ranges::any_of(ids, [&](ReplicaId id) { return exam.group.reports.at(id).role == engine.leading_role; });
+}
 
 void check_links(Examination& exam) {
   check_silent_links(exam);
   check_injected_faults(exam, &StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
   check_injected_faults(exam, &StatusReport::cut_off, "link", "has cut");
+  if (const std::set<ReplicaId> ids = cut_off_from_clients(exam); !ids.empty()) {
+    exam.find("link", {}, "fault injection has cut the clients' links to " + named_replicas(ids),
+              command_for(exam.cluster.dir, "links"));
+  }
 }
 
 // Reports the replicas that execute late, and counts them. A quorum that needed them would be as slow.

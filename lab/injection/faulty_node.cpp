@@ -2,6 +2,7 @@
 
 #include "net/codec/hint.hpp"
 #include "net/codec/transfer.hpp"
+#include "node/monitoring/injected_faults.hpp"
 #include "node/node_parts.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 
@@ -41,6 +42,7 @@ void FaultyNode::add_to(StatusReport& report) const {
   report.lies = faults_->lies_since_last_strategy();
   report.cut_off = transport_->links().peers(true);
   report.slowed = transport_->links().peers(false);
+  if (transport_->links().are_clients_cut()) report.debug_counters[kCounterOfCutClients] = 1;
 }
 
 // Lets the rules know who leads.

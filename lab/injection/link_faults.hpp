@@ -66,6 +66,8 @@ class LinkFaults {
     return peers_.contains(peer) && peers_.at(peer).fault.is_cut() && !reaches_twin;
   }
   bool is_cut(ClientId client) const { return cut_clients_.contains(client); }
+  // All regions and both directions lose the same share.
+  bool are_clients_cut() const { return clients_.front().front().fault.is_cut(); }
   bool is_faulty(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).is_faulty(); }
   bool is_faulty(Direction direction) const {
     return std::ranges::any_of(clients_[std::to_underlying(direction)], &DelayQueue::is_faulty);

@@ -18,6 +18,9 @@ bool marks_configuration(const std::filesystem::path& mark, std::uint32_t config
 // Whether either of the two files in `data_dir` holds this configuration number.
 bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration);
 
+// A replica has this among StatusReport::debug_counters while its links to the clients are cut. Queries still reach it.
+inline constexpr const char* kCounterOfCutClients = "clients_cut_off";
+
 // Such as "broke the protocol 12 times". It does not say "lied", because withheld and delayed messages count too.
 std::string lies_in_words(std::uint64_t lies);
 

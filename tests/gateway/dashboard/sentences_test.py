@@ -62,6 +62,17 @@ class FirstMoves(BrowserTest):
         for header in self.browser.run("return [...headers]"):
             self.assertNotRegex(header, "(?s)no 3 replicas hear each other.*group works|is cut off.*survives 1")
 
+    def test_a_group_that_its_clients_cannot_reach_is_not_healthy(self):
+        self.cluster.launch("--fault-injection", timers=LONG_TIMERS)
+        self.open_page()
+        self.cluster.run("links", "--loss", 1, "--between", "clients:3")
+        self.see("h1", "^Degraded")
+        self.see("#summary", "^The group works.*has cut the clients' links to replica 3")
+        self.cluster.run("links", "--loss", 1, "--between", "clients:0,1")
+        self.see("#summary", "^The replicas agree, but clients get no answers")
+        self.cluster.run("links")
+        self.see("h1", "^Healthy")
+
     def test_the_chooser_aims_at_the_replica_that_can_tell_the_lie(self):
         self.cluster.launch("--fault-injection", timers=LONG_TIMERS, settings={"primary_term_ms": 3600000})
         self.open_page()
