@@ -212,9 +212,7 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
   scenario::SimTracer tracer(add, /*reports_suites=*/true);
   const sim::RunResult outcome = scenario::run_under_oracles(drawn, [&](sim::Cluster& world) {
     tracer.watch(world);
-    world.hooks().trace = [&](const std::string& line) {
-      if (!line.starts_with("  ")) tracer.note(line);
-    };
+    world.hooks().trace = [&](const std::string& line) { tracer.note(line); };
   });
 
   std::string detail =

@@ -338,7 +338,9 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
   const auto run_once = [&] {
     Group group(1, name);
     std::string seen;
-    group.cluster.hooks().trace = [&](const std::string& line) { seen += line + "\n"; };
+    group.cluster.hooks().on_transmit = [&](std::uint32_t from, std::uint32_t to, const Message& message, const auto&) {
+      seen += fmt::format("{} -> {} {}\n", from, to, message.name());
+    };
     group.serve(10);
     pass_liars_turn(group);
     return seen;

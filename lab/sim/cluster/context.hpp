@@ -12,7 +12,7 @@ namespace breakwater::sim {
 
 // Each hook is optional. Hosts are named by their indexes.
 struct Hooks {
-  std::function<void(const std::string&)> trace;  // one line for each fault, and for each message that is sent
+  std::function<void(const std::string&)> trace;  // one line for each fault, and for its effects on a store
   // Like `trace`, but for programs: called once per recipient when a message is sent.
   std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
   // For message diagrams: what the rules do to each message, and why a message is lost for another reason.

@@ -77,8 +77,6 @@ class Host::Plugin final : public FaultyNode {
     if (condition.is_dying) return;
 
     context_.tell(self_, &Observer::sent_message, to, *message);
-    if (context_.hooks.trace)
-      context_.note(fmt::format("  {} -> {} {}", index(), to ? std::to_string(to->value) : "all", message->name()));
     FaultyNode::send(to, message);
   }
   void reply(const Reply& reply) override {
@@ -204,7 +202,6 @@ bool Host::start() {
   std::expected<void, std::string> started;
   as_party([&] { started = start_process(); });
   if (!started) {
-    context_.note("  " + started.error());
     refusal_ = started.error();
     process_ = nullptr;
     if (real_store_ != nullptr) {
@@ -291,7 +288,6 @@ std::expected<void, std::string> Host::check_and_rebuild() {
   const auto keep = [&](const Record& record) { BW_ASSERT(fresh.commit({&record, 1})); };
   const Verdict verdict = rebuild_store(remains_of(*disk_), keep, AgreedTime(kEpochUs + 1000 * context_.now_ms()));
   if (std::holds_alternative<Refused>(verdict)) return std::unexpected(check.problems().front());
-  context_.note(fmt::format("  {} rebuilds its store: {}", index(), std::get<Repairable>(verdict).describe()));
   *disk_ = fresh;
   return {};
 }
@@ -327,8 +323,6 @@ void Host::enter(const Assignment& assignment) {
 
   if (!is_up()) return;
   process_->forgotten_bytes.reset();
-  context_.note(fmt::format("  {} moves: configuration {} of {}", index(), assignment.chain_entry.configuration.number,
-                            assignment.chain.latest().configuration.number));
 }
 
 void Host::attach_observer() {
@@ -358,7 +352,6 @@ void Host::revive() {
 }
 
 bool Host::try_restart() {
-  context_.note(fmt::format("  {} starts", index()));
   BW_ASSERT(!is_up());
   return start();
 }
@@ -474,7 +467,6 @@ void Host::on_end(const NodeEnd& end) {
 }
 
 void Host::end_process(bool is_clean) {
-  context_.note(fmt::format("  {} is down", index()));
   is_up_ = false;
   process_ = nullptr;
   if (real_store_ != nullptr) real_store_->close(is_clean);
@@ -496,7 +488,6 @@ void Host::hand_over_and_crash() {
 
 // The process ends by itself, and nobody starts it again.
 void Host::stop(const std::string& why) {
-  context_.note(fmt::format("  {} stops: {}", index(), why));
   const Member* const member = group_.history().latest().configuration.member(id());
   if (member != nullptr && !is_faulty(*member)) context_.violation = fmt::format("member {} stops: {}", index(), why);
   ++context_.counts["switched-off"];
