@@ -103,8 +103,11 @@ CommandResult change_strategy(const GlobalOptions& options, const ByzantineWords
   strategies.reserve(ids.size());
   for (const ReplicaId id : ids) strategies.push_back(fault::SetStrategy::of(id, loaded));
   const std::set<ReplicaId> unconfirmed = set_strategies(cluster, strategies, options.timeout_or(10));
-  if (!a.strategy.empty()) expect_scripts_to_run(cluster, {{*ids.begin(), loaded}});
-  if (!a.strategy.empty()) warn_beyond_fault_bound(cluster, *ids.begin());
+  if (!a.strategy.empty()) {
+    const ReplicaId named = *ids.begin();  // a strategy always comes with one replica
+    expect_scripts_to_run(cluster, {{named, loaded}});
+    warn_beyond_fault_bound(cluster, named);
+  }
   std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
 
   Lines text;

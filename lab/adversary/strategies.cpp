@@ -36,14 +36,24 @@ std::optional<std::uint64_t> parse_replicas(std::string_view text) {
   return bits;
 }
 
+std::string_view key_of(std::string_view option) { return option.substr(0, option.find('=')); }
+bool is_own_option(const StrategyEntry& entry, std::string_view key) {
+  return !entry.option.empty() && key == key_of(entry.option);
+}
+
+// The entry that has the strategy's summary and option.
+const StrategyEntry& first_entry_of(std::string_view name) {
+  return *lab_of(engines_with_strategy(name).front()).find_strategy(name);
+}
+
 // Reads one "key=value" into `strategy`. Returns false if the strategy does not take this option.
 bool take_option(Strategy& strategy, const StrategyEntry& entry, std::string_view option) {
-  const std::string_view key = option.substr(0, option.find('='));
+  const std::string_view key = key_of(option);
   const std::string_view value = key.size() < option.size() ? option.substr(key.size() + 1) : "";
   const std::optional<std::uint64_t> number = key == kClient ? parse_client(value)
                                               : key == kWith ? parse_replicas(value)
                                                              : whole_number(value);
-  const bool is_own = !entry.option.empty() && key == entry.option.substr(0, entry.option.find('='));
+  const bool is_own = is_own_option(entry, key);
   if (!number || (key != "from" && !is_own) || !strategy.options.emplace(key, value).second) return false;
   if (is_own) {
     strategy.own_option = number;
@@ -64,7 +74,7 @@ bool reads_option(const ScriptText& script, std::string_view key) {
 
 // A script takes any option whose key is a name in Lua.
 bool take_option_of_script(Strategy& strategy, std::string_view option) {
-  const std::string_view key = option.substr(0, option.find('='));
+  const std::string_view key = key_of(option);
   if (key == "from" || key == kWith) return take_option(strategy, {.name = kScriptStrategy, .option = kWith}, option);
   return is_name(key) && key.size() + 1 < option.size() &&
          strategy.options.emplace(key, option.substr(key.size() + 1)).second;
@@ -134,14 +144,14 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, std::
   if (strategy.is_script()) text = strategy.text;
   strategy.lab = &lab_of(engine);
   if (strategy.lab->find_strategy(strategy.name) == nullptr) return std::unexpected(refusal_of(strategy.name, engine));
-  const StrategyEntry* const entry = lab_of(engines_with_strategy(strategy.name).front()).find_strategy(strategy.name);
+  const StrategyEntry& entry = first_entry_of(strategy.name);
   for (std::string_view rest = text.substr(strategy.name.size()); !rest.empty();) {
     rest.remove_prefix(1);  // the colon or a comma
     const std::string_view option = rest.substr(0, rest.find(','));
     rest.remove_prefix(option.size());
-    if (!(strategy.is_script() ? take_option_of_script(strategy, option) : take_option(strategy, *entry, option))) {
+    if (!(strategy.is_script() ? take_option_of_script(strategy, option) : take_option(strategy, entry, option))) {
       return std::unexpected(
-          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(*entry)));
+          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(entry)));
     }
   }
   if (strategy.is_script()) {
@@ -178,10 +188,8 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, const
 }
 
 bool has_option(const Strategy& strategy, std::string_view key) {
-  if (strategy.is_script()) return key == "from" || reads_option(strategy.script, key);
-  const std::string_view own =
-      lab_of(engines_with_strategy(strategy.name).front()).find_strategy(strategy.name)->option;
-  return key == "from" || (!own.empty() && key == own.substr(0, own.find('=')));
+  if (key == "from") return true;
+  return strategy.is_script() ? reads_option(strategy.script, key) : is_own_option(first_entry_of(strategy.name), key);
 }
 
 std::string with_option(Strategy strategy, const std::string& key, std::string value) {
