@@ -135,7 +135,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
 
   return {
-      {"verdict", verdict_name(report)},
+      {"verdict", verdict_name(report.verdict)},
       {"uncertainties", describe_each(report.uncertainties)},
       {"configuration", latest.number},
       {"engine", latest.engine},

@@ -247,8 +247,8 @@ Json outcome_json(const booking::Result& result, const Clients& clients) {
   return json;
 }
 
-std::string_view verdict_name(const audit::Report& report) {
-  switch (report.verdict) {
+std::string_view verdict_name(audit::Verdict verdict) {
+  switch (verdict) {
     case audit::Verdict::safe: return "safe";
     case audit::Verdict::violated: return "violated";
     case audit::Verdict::indeterminate: break;

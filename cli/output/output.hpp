@@ -85,7 +85,7 @@ Json outcome_json(const booking::Result& result, const Clients& clients);
 // Returns a call's idempotency key and deadline, as {"key","deadline_us"}. Each is null if the call has none.
 Json call_json(const CallHeader& call);
 // "safe", "violated" or "indeterminate".
-std::string_view verdict_name(const audit::Report& report);
+std::string_view verdict_name(audit::Verdict verdict);
 // Returns [{"voyage","suite","bookings","sequence"}], with an entry for each suite that was sold twice.
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
 

@@ -35,11 +35,10 @@ import {
 export const PLANNED = "planned hand-over";
 const FOLLOWING = ["others left it", "its primary has left it", "an election"];
 
-// The subject of describe_request() and describe_outcome() in node/events/event_fields.cpp.
-const BOOKING = /^(?:Booking )?(\S+) (?:asks for|gets suite|is refused|repeats|does not run)/;
+const PROOFS_OF_VOTES = ["conflicting_prepares", "conflicting_commits", "conflicting_prepare_commit"];
 
 /** @param {{kind: string}} proof */
-const isProofOfVotes = ({ kind }) => /^conflicting_(prepares|commits|prepare_commit)$/.test(kind);
+const isProofOfVotes = ({ kind }) => PROOFS_OF_VOTES.includes(kind);
 /** @type {(events: Event[]) => number} */
 const firstTimeOf = (events) => events.reduce((first, { t }) => Math.min(first, t), Infinity);
 /** @type {(events: Event[], keyOf: (event: Event) => unknown) => number} */
@@ -84,8 +83,10 @@ function batchOf(events) {
  * The first commands of a batch, each as its booking if it has one. The outcomes stand in if nobody reports a proposal.
  * @param {Pick<Batch, "asked" | "executed">} batch
  */
-export const subjectsOf = ({ asked, executed }) =>
-  (asked ?? executed)?.what.map((what) => BOOKING.exec(what)?.[1] ?? what) ?? [];
+export function subjectsOf({ asked, executed }) {
+  const report = asked ?? executed;
+  return report?.what.map((what, at) => report.subjects[at] || what) ?? [];
+}
 
 /**
  * Equal for two batches with the same commands in the same order, although their digests differ from run to run.
@@ -183,7 +184,7 @@ export function factsOf(events, ofClients) {
     cause: causeOf(events),
     ended: messages.reduce((last, { t }) => Math.max(last, t), 0),
     hasLoss: messages.some(({ type }) => type === "lost"),
-    hasRule: [...messages, ...replies].some(({ fault, why }) => /\brule \d/.test(fault ?? why ?? "")),
+    hasRule: [...messages, ...replies].some(({ rule }) => rule),
 
     batches: batchesOf(events),
     decisions,

@@ -19,11 +19,14 @@
  * @property {number[]} slots those that a view-change or new-view carries, with their `digests`
  * @property {string[]} digests
  * @property {string[]} what the first commands of a batch, or their outcomes, in words
+ * @property {string[]} subjects for each of those, the booking that asks for a suite, or ""
  * @property {number} commands
  * @property {number} accused
- * @property {string} answer
+ * @property {string} answer in words
  * @property {string} [lie] why a correct replica would not have sent it
- * @property {string} [fault]
+ * @property {number} [lie_rule] the scenario's rule that has caused the lie, from 1
+ * @property {number} [rule] the one that has let the network act on the message
+ * @property {string} [effect] of that rule: "dropped", "delayed" or "duplicated"
  * @property {string} [why]
  * @property {string} [stage]
  * @property {string} [client]
@@ -55,7 +58,9 @@
  * @property {number} from_ms
  * @property {number | null} to_ms when it was answered
  * @property {number} slot
- * @property {string} answer
+ * @property {string} answer in words
+ * @property {string} outcome as in the table of calls
+ * @property {string} reason of a refusal
  */
 /** @typedef {{at_ms: number, view: number, leader: number | null}} Tenure */
 /** @typedef {{text: string, at_ms: number, down: number[], cut: number[][]}} Step Only a fault has `down` and `cut`. */

@@ -30,7 +30,9 @@ import { engineOf } from "dashboard/engines.js";
  * @property {string} why of a refusal or loss
  * @property {Party} [signer] whom a refusal blames
  * @property {string} lie
- * @property {string} fault
+ * @property {number} lieRule
+ * @property {number} rule that has dropped it, or else has delayed or duplicated it; 0 if none has
+ * @property {string} effect of that rule
  * @property {boolean} isRepeated
  */
 /**
@@ -68,7 +70,9 @@ function eventsOf(log, topic) {
   if (topic.slot === 0) return { events: own, end: Infinity };
 
   const { begun, decisions, isAfterwards } = log.factsOf(topic.key),
-    lastNews = own.findLast((event) => (event.lie && !isAfterwards(event)) || event.fault || decisions.includes(event)),
+    lastNews = own.findLast(
+      (event) => (event.lie && !isAfterwards(event)) || event.effect || decisions.includes(event),
+    ),
     end = decisions.length > 0 && lastNews ? lastNews.t : Infinity;
   const views = own.filter((event) => isOfNormalCase(event) && event.t <= end).map(({ view }) => view),
     lastView = views.reduce((a, b) => Math.max(a, b), 0);
@@ -124,18 +128,21 @@ function copiesOf(events, log) {
     const earlier = byKey.get(copyKeyOf(event)) ?? [],
       [from, to] = endsOf(event);
     // A rule drops a message when it is sent. If it drops a repetition, an earlier copy may still be on its way.
-    const isDropped = event.why?.startsWith("dropped by"),
+    const isDropped = event.type === "lost" && Boolean(event.rule),
       open = earlier.filter(({ end, send }) => !end && !(isDropped && send && send.t !== event.t));
     let copy = event.type === "sent" ? undefined : open.at(0);
     if (!copy) {
       if (earlier.some(({ status, why }) => status === "arrived" || UNNEEDED.includes(why))) continue;
-      const lie = earlier[0]?.lie ?? "";
-      copy = { from, to, message: event, status: "unseen", why: "", lie, fault: "", isRepeated: earlier.length > 0 };
+      const { lie = "", lieRule = 0 } = earlier[0] ?? {},
+        isRepeated = earlier.length > 0;
+      copy = { from, to, message: event, status: "unseen", why: "", lie, lieRule, rule: 0, effect: "", isRepeated };
       byKey.set(copyKeyOf(event), [...earlier, copy]);
       copies.push(copy);
     }
-    if (event.type === "sent") Object.assign(copy, { send: event, lie: event.lie, fault: event.fault });
+    const { lie, lie_rule: lieRule, rule, effect } = event;
+    if (event.type === "sent") Object.assign(copy, { send: event, lie, lieRule, rule, effect });
     else Object.assign(copy, { end: event, status: event.type, why: event.why ?? "" });
+    if (isDropped) Object.assign(copy, { rule, effect: "dropped" });
   }
 
   for (const copy of copies) {
@@ -166,7 +173,11 @@ export function heldBy(copies, replica, isBy) {
 const storedDigest = ({ author, slot, at }, copies) =>
   copies.findLast(
     ({ to, message, status }) =>
-      to === author && isProposal(message) && message.slot === slot && message.at < at && !/lost|refused/.test(status),
+      to === author &&
+      isProposal(message) &&
+      message.slot === slot &&
+      message.at < at &&
+      !["lost", "refused"].includes(status),
   )?.message.digest;
 
 /**

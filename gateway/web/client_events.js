@@ -5,14 +5,14 @@ const isOfSlot = (event, slot) => event.type === "reply" && event.slot === slot;
 const requestKeyOf = ({ client, digest }) => `${client} ${digest}`;
 
 function sendAndEnd(event) {
-  const { type: kind, client, replica, fault, t, n } = event;
+  const { type: kind, client, replica, rule, effect, t, n } = event;
   const [from, to] = kind === "request" ? [client, replica] : [replica, client];
   const message = {
     kind,
     author: from,
     request: event.digest,
     answer: event.answer,
-    detail: event.answer?.split(":")[0] ?? "",
+    detail: event.outcome ?? "",
     view: 0,
     slot: event.slot ?? null,
     digest: "",
@@ -22,12 +22,12 @@ function sendAndEnd(event) {
     n,
   };
 
-  const sent = { ...message, type: "sent", replica: from, peer: to, lie: event.lie ?? "", fault };
-  if (!fault.startsWith("dropped"))
+  const sent = { ...message, type: "sent", replica: from, peer: to, lie: event.lie ?? "", rule, effect };
+  if (effect !== "dropped")
     return [sent, { ...message, type: "arrived", replica: to, peer: from, t: t + event.delay_ms }];
   return [
-    { ...sent, fault: "" },
-    { ...sent, type: "lost", why: fault },
+    { ...sent, rule: 0, effect: "" },
+    { ...sent, type: "lost", why: event.fault },
   ];
 }
 

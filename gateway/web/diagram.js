@@ -176,9 +176,9 @@ class Drawing {
   nameOf(id) {
     return this.log.nameOf(id, this.topic);
   }
-  // Events name a rule of the scenario file, as in "dropped by rule 2" and "the rules end". The lab says "move".
-  withRuleWord(words) {
-    return words.replace(/\brule(?= \d+$)|(?<=^the )rule(?=s end)/, this.ruleWord ?? "rule");
+  // The word for a rule of the scenario file. The lab says "move".
+  get ruleName() {
+    return this.ruleWord ?? "rule";
   }
   labelOf({ message }) {
     const { kind, digest, detail, slot, view } = message,
@@ -378,7 +378,7 @@ class Drawing {
     this.y = Math.max(this.y, end) + 6;
   }
 
-  notesOf({ message, lie, fault, status, why, late, isRepeated, isUnconfirmed, from, reason }) {
+  notesOf({ message, lie, lieRule, rule, effect, status, why, late, isRepeated, isUnconfirmed, from, reason }) {
     const carried = carriedDigest(message, this.topic.slot),
       { slots, kind } = message;
     const range = slots.length === 1 ? `slot ${slots[0]}` : `slots up to ${slots.at(-1)}`;
@@ -388,18 +388,17 @@ class Drawing {
         : carried
           ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch")
           : "";
+    const liedBy = lieRule ? `${this.ruleName} ${lieRule}` : lie,
+      fault = `${effect} by ${this.ruleName} ${rule}`;
     const notes = [
       lie &&
         (isFalse(lie)
-          ? [
-              kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${this.withRuleWord(lie)}.`,
-              "wrong strong",
-            ]
+          ? [kind === "reply" ? "A lie: its own log says otherwise." : `A lie, by ${liedBy}.`, "wrong strong"]
           : [PREPARATIONS.get(lie), "wrong"]),
-      status === "lost" && [`Lost: ${this.withRuleWord(why)}.`, "wrong"],
+      status === "lost" && [`Lost: ${effect === "dropped" ? fault : why}.`, "wrong"],
       status === "refused" && [`Refused: ${refusalInWords(why)}.`, "wrong"],
       status === "unseen" && ["Not seen to arrive.", "soft"],
-      fault && [`${capital(this.withRuleWord(fault))}.`, "wrong"],
+      rule > 0 && effect !== "dropped" && [`${capital(fault)}.`, "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
       isUnconfirmed && ["Only the receiver reports it.", "soft"],
@@ -466,9 +465,9 @@ class Drawing {
     );
   }
   // Returns the two lines of text in a mark on a replica's lifeline.
-  wordsOf({ type, kind, replica, digest, voters, accused, answer }) {
+  wordsOf({ type, kind, replica, digest, voters, accused, answer, outcome, reason }) {
     if (type === "convicted") return ["has proof", `against ${accused}`];
-    if (type === "answered") return answer === "accepted" ? [answer, ""] : answer.replaceAll("_", " ").split(": ");
+    if (type === "answered") return outcome === "answered" ? [answer, ""] : [outcome, reason.replaceAll("_", " ")];
 
     const names = {
       prepared: "prepared",
@@ -484,7 +483,7 @@ class Drawing {
   markRow({ marks }) {
     let highest = 30;
     for (const mark of marks.filter(({ replica }) => this.ids.includes(replica))) {
-      const { type, kind, replica, digest, answer } = mark,
+      const { type, kind, replica, digest, outcome } = mark,
         [name, by = ""] = this.wordsOf(mark);
       const isProof = type === "convicted",
         isFinal = !isProof && kind !== "prepared",
@@ -501,7 +500,7 @@ class Drawing {
       this.add(
         svg(
           "g",
-          { class: `mark ${isProof ? "wrong" : answer === "accepted" ? "yes" : this.colour(digest)}` },
+          { class: `mark ${isProof ? "wrong" : outcome === "accepted" ? "yes" : this.colour(digest)}` },
           svg("title", {}, clean(`${capital(this.nameOf(replica))}: `)),
           box(x - width / 2, this.y + 4, width, height, isFinal ? "solid" : "hollow"),
           lines.map(({ line, size, isStrong }, at) =>
@@ -555,7 +554,8 @@ class Drawing {
             : this.lines(time, "soft", this.left, 11),
         );
       }
-      if (row.type === "note") this.divider(sentence(this.withRuleWord(row.text)), "plain");
+      if (row.endsRules) this.divider(`The ${this.ruleName}s end, and liveness is checked.`, "plain");
+      else if (row.type === "note") this.divider(sentence(row.text), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
       else if (row.view !== this.topic.view || this.topic.slot > 0) this.divider(this.changeTitle(row.view), "strong");
       if (isDifference) this.add(box(this.left, rowTop, this.width - PAD - this.left, this.y - rowTop, "tint wrong"));

@@ -11,18 +11,18 @@ const unique = (items) => [...new Set(items)];
 // A copy is drawn at its `anchor`: when it is sent, or when it ends if it is refused or `late` by so many ms.
 function placed(copy) {
   const took = copy.send && copy.end && copy.status !== "lost" ? copy.end.t - copy.send.t : 0,
-    late = took >= LATE_MS || copy.fault.startsWith("delayed") ? Math.max(0, took) : 0;
+    late = took >= LATE_MS || copy.effect === "delayed" ? Math.max(0, took) : 0;
   return { ...copy, late, anchor: late || copy.status === "refused" ? copy.end : (copy.send ?? copy.end) };
 }
 
 // Whether to hide a message that was repeated or forwarded in vain, or came too late in a slot's second view.
-function isNoise({ status, why, isRepeated, from, message, lie, fault }, firstView) {
+function isNoise({ status, why, isRepeated, from, message, lie, rule }, firstView) {
   if (isRepeated && status === "unseen" && !lie) return true;
   if (message.author !== from && (status === "lost" || why === "stale_view" || why === "from_self")) return true;
   const isFirstVote = ["prepare", "commit"].includes(message.kind)
     ? message.view === firstView
     : ["view-change", "checkpoint"].includes(message.kind);
-  return status === "unneeded" && !fault && (isRepeated || message.author !== from || !(isFirstVote || lie));
+  return status === "unneeded" && !rule && (isRepeated || message.author !== from || !(isFirstVote || lie));
 }
 
 const isRepeatedRefusal = (copy, copies) =>
@@ -39,7 +39,9 @@ function arrowsOf(copies) {
       from,
       message,
       lie,
-      fault,
+      lieRule,
+      rule,
+      effect,
       late,
       isRepeated,
       anchor: { t, at },
@@ -51,7 +53,8 @@ function arrowsOf(copies) {
       from,
       contentOf(message),
       lie,
-      fault,
+      rule,
+      effect,
       status,
       why,
       late > 0,
@@ -68,7 +71,9 @@ function arrowsOf(copies) {
         from,
         message,
         lie,
-        fault,
+        lieRule,
+        rule,
+        effect,
         status,
         why,
         late,
@@ -94,10 +99,8 @@ function rowsOf(arrows, marks, log, topic) {
       t = Math.max(item.t, last?.t ?? 0),
       { slot, view } = item.message ?? {};
     const since = last?.t ?? topic.notesFrom ?? t,
-      notes = log.notes
-        .filter((note) => note.t >= since && note.t < t && note.text !== "liveness is checked")
-        .slice(-4);
-    rows.push(...notes.map((note) => ({ type: "note", t: note.t, text: note.text })));
+      notes = log.notes.filter((note) => note.t >= since && note.t < t);
+    rows.push(...notes.slice(-4));
     if (slot === 0 && !begun.has(view)) rows.push({ type: "change", t, view });
     if (slot === 0) begun.add(view);
     const shares =
@@ -106,8 +109,8 @@ function rowsOf(arrows, marks, log, topic) {
     else if (shares) last.marks.push(item);
     else rows.push({ type: "marks", t, marks: [item] });
   }
-  const isLater = ({ t, text }) => topic.parts && t >= (rows.at(-1)?.t ?? topic.notesFrom) && text.startsWith("at ");
-  rows.push(...log.notes.filter(isLater).map(({ t, text }) => ({ type: "note", t, text })));
+  const isLater = ({ t, isStep }) => topic.parts && isStep && t >= (rows.at(-1)?.t ?? topic.notesFrom);
+  rows.push(...log.notes.filter(isLater));
   return rows;
 }
 

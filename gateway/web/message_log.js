@@ -77,6 +77,7 @@ export class MessageLog {
     this.notes = [];
 
     // Only a scenario has these.
+    this.tracedRules = new Set(); // those that have acted on a message between replicas
     this.clientEvents = [];
     this.answers = [];
     this.ofClientsBySlot = new Map();
@@ -94,6 +95,7 @@ export class MessageLog {
     if (event.type === "reply" && !this.isLive) this.addToSlot(event);
     for (const list of [this.outages, this.notes]) if (this.isLive && list.length > MAX_NOTES) list.shift();
     if (!ABOUT_TOPIC.includes(event.type)) return;
+    if (!this.isLive) this.tracedRules.add(event.rule).add(event.lie_rule);
 
     const slot = event.slot ?? 0,
       view = event.next ?? event.view ?? 0,
@@ -115,25 +117,24 @@ export class MessageLog {
   // Takes what a run of a scenario knows beside its events. Call it after the last event.
   addRun({ began, commands, group, timeline }) {
     this.commands = commands;
-    for (const { client, booking, answer, slot, to_ms: ms } of commands.filter((one) => one.to_ms !== null)) {
+    for (const { client, booking, answer, outcome, reason, slot, to_ms: ms } of commands.filter(
+      (one) => one.to_ms !== null,
+    )) {
       const [t, n] = [began + ms, Number.MAX_SAFE_INTEGER]; // after all else of that millisecond
-      this.answers.push({ type: "answered", replica: client, booking, answer, slot, t, n });
+      this.answers.push({ type: "answered", replica: client, booking, answer, outcome, reason, slot, t, n });
       this.addToSlot(this.answers.at(-1));
     }
 
+    this.notes = timeline.steps
+      .filter(({ at_ms: ms }) => ms !== null)
+      .map(({ at_ms: ms, text, is_end: isEnd }) => ({ type: "note", t: began + ms, text, isStep: !isEnd }));
+    if (timeline.rules.length > 0) this.notes.push({ type: "note", t: began + timeline.rules_end_ms, endsRules: true });
+
     // No message shows what a script prints, or what a rule does to a request. So the slot that follows gets a note.
-    const isTraced = (number) =>
-      this.topics
-        .keys()
-        .some((key) =>
-          this.eventsOf(key).some(({ fault, why, lie }) =>
-            [fault, why, lie].some((text) => text?.endsWith(`rule ${number}`)),
-          ),
-        );
     for (const { at_ms: ms, replica, text } of timeline.printed.slice(0, MAX_NOTES))
       this.markSlotAt(began + ms, `the script of replica ${replica} says: ${text}`, "a script acts");
     for (const [at, { text, periods }] of timeline.rules.entries()) {
-      if (!isTraced(at + 1))
+      if (!this.tracedRules.has(at + 1))
         for (const [ms] of periods.slice(0, MAX_NOTES)) this.markSlotAt(began + ms, text, "messages under attack");
     }
 

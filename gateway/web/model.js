@@ -1,5 +1,6 @@
 // The dashboard's model of the group: what the events say up to one moment. Each replica's reports are kept apart, so a
 // Byzantine replica can spoil only its own.
+import { PLANNED } from "dashboard/account.js";
 import { Sales } from "dashboard/account_sales.js";
 import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
@@ -268,12 +269,7 @@ export class Model {
 
   on_view_left(event, reporter) {
     // A hand-over needs no explanation: the news says who takes the lead.
-    if (
-      event.why === "planned hand-over" ||
-      !VIEW_CHANGE_REASONS.has(event.why) ||
-      reporter.left >= event.t - 1000 ||
-      !this.group
-    )
+    if (event.why === PLANNED || !VIEW_CHANGE_REASONS.has(event.why) || reporter.left >= event.t - 1000 || !this.group)
       return;
     reporter.left = event.t;
     this.addNews(

@@ -288,9 +288,9 @@ std::unique_ptr<MessageSender> ReplicaFaults::decorate(MessageSender& honest) {
 }
 
 // Names the cause of a lie, for the trace. If the lie changed the view or slot, any rule for that kind of message fits.
-std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) const {
+Delivery ReplicaFaults::delivery_of_lie(ReplicaId to, const Message& message) const {
   for (const auto& [labelled, label] : labels_) {
-    if (labelled.get() == &message) return label;
+    if (labelled.get() == &message) return {.lie = label};
   }
   Subject subject = with_context(subject_of(message));
   for (const bool is_exact : {true, false}) {
@@ -300,15 +300,15 @@ std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) co
       if (!is_exact) rule.view = rule.slot = std::nullopt;
       const bool is_for_receiver = !is_exact || rule.is_to(to, subject);
       if (rule.is_lie() && is_for_receiver && rule.matches(self_, message.kind(), subject))
-        return "rule " + std::to_string(i + 1);
+        return {.lie = "rule " + std::to_string(i + 1), .lie_rule = i + 1};
     }
   }
-  return strategy_ ? "strategy " + strategy_->name : "";
+  return {.lie = strategy_ ? "strategy " + strategy_->name : ""};
 }
 
 Delivery ReplicaFaults::delivery(ReplicaId to, const Message& message) {
   Delivery delivery;
-  if (std::ranges::count(lies_, &message, &MessagePtr::get) > 0) delivery.lie = cause_of_lie(to, message);
+  if (std::ranges::count(lies_, &message, &MessagePtr::get) > 0) delivery = delivery_of_lie(to, message);
   if (rules_.empty() && !entry_.delays) return delivery;
   const Subject subject = with_context(subject_of(message));
   if (entry_.delays == message.kind() && message.sender() == self_ &&

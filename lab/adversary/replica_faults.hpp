@@ -24,6 +24,7 @@ struct Delivery {
   // Why the message is a lie: "rule 2", "strategy forge", "early commit", "collusion" or "false reply". Empty if the
   // correct engine sent this message at this time.
   std::string lie = {};
+  std::size_t lie_rule = 0;  // the rule (from 1) that has caused the lie; 0: none
 };
 
 // How often each rule has fired, counted per receiver. All replicas of a group share one array, also across processes.
@@ -108,7 +109,7 @@ class ReplicaFaults {
   class SwitchingEngine;
   class SwitchingSender;
   std::shared_ptr<Script> start_script(const AdversaryParts& parts, const Engine& correct);
-  std::string cause_of_lie(ReplicaId to, const Message& message) const;
+  Delivery delivery_of_lie(ReplicaId to, const Message& message) const;
   Subject subject_of_reply(const Reply& reply) const;
   std::optional<Reply> lie_about(const Reply& honest);
   // `names_self` says whether a rule names this replica's end of the link. If it does, its firing counts as a lie.

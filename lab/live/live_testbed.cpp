@@ -148,7 +148,7 @@ std::vector<std::uint64_t> LiveTestbed::end_rules() {
 }
 
 // Waits for all answers. It allows one failed view for each replica, and the view-change timeout doubles with each.
-std::optional<std::string> LiveTestbed::check_liveness(const std::function<void()>& observe) {
+std::optional<NotLive> LiveTestbed::check_liveness(const std::function<void()>& observe) {
   const ProtocolSettings& protocol = group_.cluster().config.protocol;
   const std::uint64_t start = now_ms(), last_view = view_.value + scenario_.options.replicas;
   for (std::uint64_t since = start; unanswered() > 0;) {
@@ -158,9 +158,9 @@ std::optional<std::string> LiveTestbed::check_liveness(const std::function<void(
     const bool has_quorum = group_.has_quorum();
     const std::uint64_t end = since + (has_quorum ? kAnswerMs + view_change_ms : kNoQuorumMs);
     if (now_ms() >= end) {
-      return fmt::format("{} got no answer in {:.1f} s{}", plural(unanswered(), "command"),
-                         static_cast<double>(now_ms() - start) / 1000,
-                         has_quorum ? "" : "; no quorum of replicas runs and is connected");
+      return NotLive{fmt::format("{} got no answer in {:.1f} s{}", plural(unanswered(), "command"),
+                                 static_cast<double>(now_ms() - start) / 1000,
+                                 has_quorum ? "" : "; no quorum of replicas runs and is connected")};
     }
     show_wait([&] {
       return fmt::format("the answer to {}, {}{}", plural(unanswered(), "command"), time_left_in_words(now_ms(), end),

@@ -37,7 +37,7 @@ class LiveTestbed : public Testbed {
   std::set<ReplicaId> awaiting_faults() override { return group_.awaiting_faults(); }
   std::vector<std::uint64_t> fired() override { return group_.fired(); }
   std::vector<std::uint64_t> end_rules() override;
-  std::optional<std::string> check_liveness(const std::function<void()>& observe) override;
+  std::optional<NotLive> check_liveness(const std::function<void()>& observe) override;
   // A running group goes on. Without all its stores here, the report has only the convictions that its replicas agree
   // on.
   audit::Report audit() override;

@@ -136,8 +136,11 @@ void limit_this_run() {
 }
 
 HttpResponse play_file(const std::string& text) {
-  const auto scenario = parse(text, "the scenario", Target::simulator);
-  if (!scenario) return gateway::problem(400, "malformed", scenario.error());
+  const auto scenario = try_parse(text, "the scenario", Target::simulator);
+  if (!scenario) {
+    const auto& [line, what] = scenario.error();
+    return gateway::problem(400, "malformed", fmt::format("line {}: {}", line, what), {{"line", line}});
+  }
   const auto fits = expect_engine(scenario->mutant, scenario->options.engine);
   if (!fits && !scenario->options.may_change) return gateway::problem(400, "malformed", fits.error());
 

@@ -9,6 +9,7 @@
 #include "lab/fault/group_model.hpp"
 #include "lab/pages/record_json.hpp"
 #include "lab/pages/web_files.hpp"
+#include "lab/scenario/file.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "node/events/event_fields.hpp"
 
@@ -56,11 +57,11 @@ ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
     told.push_back({{"suite", suite.suite}, {"bookings", ReportJson::array({buyers[0].booking, buyers[1].booking})}});
   return {{"safe", verdict.safe},
           {"live", verdict.live},
-          {"why_not_live", verdict.why_not_live},
+          {"why_not_live", verdict.not_live.reason},
           {"ended_at_violation", verdict.ended_at_violation()},
           {"unchecked", describe_each(verdict.audit.uncertainties)},
           {"convicted", events::numbers_of(verdict.convicted)},
-          {"violation", verdict.violation ? verdict.violation->property + ": " + verdict.violation->detail : ""},
+          {"violation", verdict.violation ? verdict.violation->detail : ""},
           {"property", verdict.violation ? verdict.violation->property : ""},
           {"stalled_at", verdict.stalled_at ? ReportJson(verdict.stalled_at->value) : ReportJson()},
           {"executed", verdict.executed.value},
@@ -116,6 +117,23 @@ ReportJson steps_with_conditions(const RecordedRun& run, const ReportJson& steps
   return all;
 }
 
+// The run's first commands, without the last one that only tests liveness.
+std::span<const SubmittedCommand> reported_commands(const Verdict& verdict) {
+  return std::span(verdict.commands).first(std::min(kMaxReportedCalls, verdict.timeline.calls.rows().size()));
+}
+
+// The clients that send one booking and no other, each with that booking.
+Buyers only_buyers_of(std::span<const SubmittedCommand> commands) {
+  Buyers buyers;
+  std::set<ClientId> with_several;
+  for (const SubmittedCommand& sent : commands) {
+    const std::optional<booking::BookingId> id = events::booking_of(sent.command);
+    if (id && !buyers.emplace(sent.client, *id).second) with_several.insert(sent.client);
+  }
+  for (const ClientId client : with_several) buyers.erase(client);
+  return buyers;
+}
+
 // The timeline of a run under the scenario's own load, with each slot and each call.
 ReportJson detailed_timeline_json(const RecordedRun& run) {
   const Timeline& timeline = run.verdict.timeline;
@@ -126,6 +144,9 @@ ReportJson detailed_timeline_json(const RecordedRun& run) {
     waits.push_back({call.start_us / 1000, call.end_us / 1000, call.has_answer() ? 1 : 0});
   for (ReportJson& figures : json["step_figures"]) figures["text"] = step_figures_text(figures);
   json.update(timeline_json(run.scenario, run.verdict));
+  const Buyers buyers = run.scenario.slots > 0 ? Buyers() : only_buyers_of(reported_commands(run.verdict));
+  for (std::size_t i = 0; const adversary::Rule& rule : run.scenario.rules)
+    json["rules"][i++]["plain_text"] = describe_plainly(rule, run.scenario.options.engine, buyers);
   json["steps"] = steps_with_conditions(run, json["steps"]);
   json["decisions"] = std::move(decisions);
   json["waits"] = std::move(waits);
@@ -133,14 +154,15 @@ ReportJson detailed_timeline_json(const RecordedRun& run) {
   return json;
 }
 
-// The run's first commands, without the last one that only tests liveness.
 ReportJson commands_json(const Verdict& verdict) {
-  const std::size_t count = std::min(kMaxReportedCalls, verdict.timeline.calls.rows().size());
+  const record::Calls& calls = verdict.timeline.calls;
   ReportJson all = ReportJson::array();
-  for (const SubmittedCommand& sent : std::span(verdict.commands).first(count)) {
+  for (const SubmittedCommand& sent : reported_commands(verdict)) {
     all.push_back({{"client", adversary::name_of_client(sent.client)},
                    {"booking", events::booking_of(sent.command).value_or("")},
-                   {"suite", verdict.timeline.calls.names_of(all.size()).suite},
+                   {"suite", calls.names_of(all.size()).suite},
+                   {"outcome", name_of(calls.rows()[all.size()].outcome)},
+                   {"reason", calls.names_of(all.size()).reason},
                    {"from_ms", sent.wait.from_us / 1000},
                    {"to_ms", sent.answer ? ReportJson(sent.wait.to_us / 1000) : ReportJson()},
                    {"slot", sent.answer ? sent.answer->slot.value : 0},

@@ -32,6 +32,8 @@ void take_names(const auto& subject, CallNames& names) {
 
 }  // namespace
 
+std::string_view name_of(Outcome outcome) { return kOutcomeNames[std::to_underlying(outcome)]; }
+
 void Calls::add(const Call& call, const CallNames& names) {
   rows_.push_back(call);
   Texts& texts = texts_.emplace_back(text_.size());
@@ -82,9 +84,8 @@ std::string csv_rows(const Calls& calls, std::string_view more) {
     const CallNames names = calls.names_of(row);
     fmt::format_to(std::back_inserter(csv), "{},{},{},{},{},{},{},{},{},{},{},{}{}\n", cell(names.client),
                    cell(names.region), cell(names.command), cell(names.booking), ms(call.start_us), ms(call.end_us),
-                   kOutcomeNames[std::to_underlying(call.outcome)], cell(names.suite),
-                   call.has_answer() ? std::to_string(call.slot.value) : "", cell(names.voyage), cell(names.reason),
-                   ms(call.latency_us()), more);
+                   name_of(call.outcome), cell(names.suite), call.has_answer() ? std::to_string(call.slot.value) : "",
+                   cell(names.voyage), cell(names.reason), ms(call.latency_us()), more);
   }
   return csv;
 }

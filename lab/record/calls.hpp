@@ -16,6 +16,7 @@ enum class Outcome : std::uint8_t {
   unknown,   // it got no valid answer, and may have executed
   not_sent,
 };
+std::string_view name_of(Outcome outcome);
 
 struct Call {
   std::int64_t start_us = 0, end_us = 0;  // since the start of the run; without an answer, the end is that of the wait

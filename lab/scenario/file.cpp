@@ -134,10 +134,10 @@ std::string leading_comment(std::string_view text) {
 
 }  // namespace
 
-std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target,
+std::expected<Scenario, Mistake> try_parse(std::string_view text, std::string_view file, Target target,
                                            const ParseOptions& options) {
-  const auto error = [&](std::size_t line, std::string_view what) {
-    return std::unexpected(printable(fmt::format("{}:{}: {}", file, line, what)));
+  const auto error = [](std::size_t line, const std::string& what) {
+    return std::unexpected(Mistake{line, printable(what)});
   };
   auto root = parse_toml(text);
   if (!root) return error(root.error().line, root.error().what);
@@ -149,6 +149,13 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
   } catch (const FileError& mistake) {
     return error(mistake.line, mistake.what());
   }
+}
+
+std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target,
+                                           const ParseOptions& options) {
+  return try_parse(text, file, target, options).transform_error([&](const Mistake& mistake) {
+    return fmt::format("{}:{}: {}", printable(std::string(file)), mistake.line, mistake.what);
+  });
 }
 
 std::string to_toml(const Scenario& scenario) {

@@ -16,7 +16,15 @@ struct ParseOptions {
   sim::OwnService own_service = {};  // its steps `send` text, and do not `book`
 };
 
-// Parses untrusted text. The error is one line, "FILE:LINE: what is wrong; how to fix it", with `file` as FILE.
+struct Mistake {
+  std::size_t line;  // from 1
+  std::string what;  // one line: "what is wrong; how to fix it"
+};
+
+// Parses untrusted text, which comes from `file`.
+std::expected<Scenario, Mistake> try_parse(std::string_view text, std::string_view file, Target target,
+                                           const ParseOptions& options = {});
+// The same with the error as "FILE:LINE: what is wrong; how to fix it".
 std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target,
                                            const ParseOptions& options = {});
 
@@ -33,7 +41,10 @@ std::string to_toml(const adversary::Range& range);
 // One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
 std::string describe(const adversary::Rule& rule, std::string_view engine);
 std::string describe(const StepAction& action, const Scenario& scenario);
-// The same with its trigger. The first step counts its time from the start.
+// The same in the words of the lab's course. A client in `buyers` is named after its booking.
+using Buyers = std::map<ClientId, std::string>;
+std::string describe_plainly(const adversary::Rule& rule, std::string_view engine, const Buyers& buyers);
+// A step with its trigger. The first step counts its time from the start.
 std::string describe_step(const Scenario& scenario, std::size_t index);
 // One time at which a step has happened, with the replicas that it has hit.
 std::string describe_step(const Scenario& scenario, const TakenStep& taken);

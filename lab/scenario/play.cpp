@@ -167,7 +167,7 @@ class Player final : public Play {
 
   void judge_liveness() {
     const auto observe = [this] { note_progress(); };
-    std::optional<std::string> why_not = testbed_.check_liveness(observe);
+    std::optional<NotLive> why_not = testbed_.check_liveness(observe);
     end_wait();
     record_calls();
     if (!why_not && !testbed_.has_load()) {
@@ -179,7 +179,7 @@ class Player final : public Play {
     timeline_.duration_ms = testbed_.now_ms();
     verdict_.hostile_frames = testbed_.hostile_frames();
     verdict_.live = !why_not;
-    verdict_.why_not_live = why_not.value_or("");
+    verdict_.not_live = why_not.value_or(NotLive{});
   }
 
   // Reports damage in a correct replica's store. The scenario knows which stores should be intact; the audit does not.

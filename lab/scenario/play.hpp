@@ -16,7 +16,11 @@ namespace breakwater::scenario {
 inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
 
 inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // a value of Violation::property
-inline constexpr std::string_view kEndedAtViolation = "the run ended after the violation";
+// Why a run does not count as live.
+struct NotLive {
+  std::string reason;
+  bool is_unjudged = false;  // a violation has ended the run before its liveness could be judged
+};
 
 // A running group that has the scenario's rules, checkpoint interval and log window, and has executed no request yet.
 // Replica 0 leads first unless a rule prevents it; under Raft, its election timer ends at once. One thread.
@@ -70,9 +74,9 @@ class Testbed {
   virtual std::uint64_t hostile_frames() { return 0; }
 
   // Runs until all commands are answered, and then returns nothing. If that takes longer than a correct group needs,
-  // returns the reason, or kEndedAtViolation. Calls `observe` whenever time has passed. After a success, play() submits
+  // returns the reason. Calls `observe` whenever time has passed. After a success, play() submits
   // one more command and calls this again.
-  virtual std::optional<std::string> check_liveness(const std::function<void()>& observe) = 0;
+  virtual std::optional<NotLive> check_liveness(const std::function<void()>& observe) = 0;
   // Stops the group, and audits its stores. The audit is not told who is Byzantine.
   virtual audit::Report audit() = 0;
   // What went wrong apart from the audit's findings, such as an answer that no log has. It is reported even if there
@@ -105,7 +109,7 @@ struct Verdict {
   audit::Report audit;
   std::optional<Testbed::Violation> violation;
   std::vector<std::string> failures;
-  std::string why_not_live;
+  NotLive not_live;                          // empty if `live`
   std::optional<SequenceNumber> stalled_at;  // the load got no further than this while the rules were on
   SequenceNumber executed;                   // at the end
   ViewNumber view;
@@ -113,7 +117,7 @@ struct Verdict {
 
   bool stalled() const { return !timeline.stalls.empty(); }
   // Whether the run was cut short by a violation. Liveness was then not judged, and `live` is false.
-  bool ended_at_violation() const { return why_not_live == kEndedAtViolation; }
+  bool ended_at_violation() const { return not_live.is_unjudged; }
   // Whether `violation` is one that neither `safe` nor `live` shows, such as `work-is-charged`.
   bool has_other_violation() const { return violation && !violation->is_unsafe && violation->property != "liveness"; }
 };

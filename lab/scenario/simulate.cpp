@@ -189,7 +189,7 @@ class SimulatedTestbed : public Testbed {
     return counts[std::string(fault::HostileFrames::kKind.counter)] + counts[std::string(fault::Flood::kKind.counter)];
   }
 
-  std::optional<std::string> check_liveness(const std::function<void()>& observe) override {
+  std::optional<NotLive> check_liveness(const std::function<void()>& observe) override {
     const std::function<void()> trace = world_.hooks().on_tick;
     world_.hooks().on_tick = [&] {
       if (trace) trace();
@@ -199,10 +199,11 @@ class SimulatedTestbed : public Testbed {
       if (has_recovered_ && judging_ != Judging::without_a_rule) run_.check_recovery();
       trace_hash_ = world_.network().trace_hash();
     }
-    std::optional<std::string> missing = run_.await_answers();
+    const std::optional<std::string> missing = run_.await_answers();
     world_.hooks().on_tick = trace;
-    if (!run_.violation()) return missing;
-    return run_.violation()->property == "liveness" ? run_.violation()->detail : std::string(kEndedAtViolation);
+    if (!run_.violation()) return missing ? std::optional(NotLive{*missing}) : std::nullopt;
+    if (run_.violation()->property == "liveness") return NotLive{run_.violation()->detail};
+    return NotLive{"the run ended after the violation", true};
   }
 
   audit::Report audit() override {
@@ -315,9 +316,9 @@ class PreviewTestbed final : public SimulatedTestbed {
 
   bool advance(std::uint64_t until_ms) override { return now_ms() < limit_ms_ && SimulatedTestbed::advance(until_ms); }
   ViewNumber view() override { return now_ms() % sim::kTickMs == 0 ? seen_ = SimulatedTestbed::view() : seen_; }
-  std::optional<std::string> check_liveness(const std::function<void()>&) override {
+  std::optional<NotLive> check_liveness(const std::function<void()>&) override {
     for (const std::uint64_t end = now_ms() + limit_ms_; unanswered() > 0; SimulatedTestbed::advance(end)) {
-      if (now_ms() >= end || has_ended()) return "the preview has ended";
+      if (now_ms() >= end || has_ended()) return NotLive{"the preview has ended"};
     }
     return std::nullopt;
   }
@@ -335,7 +336,7 @@ class OracleTestbed final : public SimulatedTestbed {
 
   bool has_load() const override { return true; }
   bool advance(std::uint64_t until_ms) override { return run_.advance(until_ms); }
-  std::optional<std::string> check_liveness(const std::function<void()>&) override {
+  std::optional<NotLive> check_liveness(const std::function<void()>&) override {
     run_.check_recovery();
     return std::nullopt;
   }

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/assert.hpp"
+#include "node/events/migration.hpp"
 #include "node/events/parse_json.hpp"
 #include "sdk/engines.hpp"
 
@@ -40,25 +41,29 @@ const std::map<std::string, Type, std::less<>>& types() {
   // clang-format off
   static const std::map<std::string, Type, std::less<>> kTypes = {
     {"proposed", {replica, false, {{"slot", number}, {"view", number}, {"digest", text}, {"commands", number},
-                                   {"what", texts}}}},
+                                   {"what", texts}, {"subjects", texts}}}},
     {"voted", {replica, false, {{"slot", number}, {"view", number}, {"digest", text}, {"phase", text}}}},
     {"decided", {replica, false, {{"slot", number}}}},
-    {"executed", {replica, false, {{"slot", number}, {"digest", text}, {"commands", number}, {"what", texts}}}},
+    {"executed", {replica, false, {{"slot", number}, {"digest", text}, {"commands", number}, {"what", texts},
+                                   {"subjects", texts}}}},
     {"booked", {replica, false, {{"slot", number}, {"voyage", text}, {"suite", text}, {"booking", text},
                                  {"state", text}, {"until", number}}}},
     {"suites", {replica, false, {{"slot", number}, {"voyage", text}, {"suites", texts}, {"bookings", texts},
                                  {"closed", texts}, {"more", number}}}},
     {"view_left", {replica, false, {{"view", number}, {"next", number}, {"why", text}}}},
-    {"sent", {replica, false, message_with({{"lie", text}, {"fault", text}})}},
-    {"lost", {replica, false, message_with({{"why", text}})}},
+    {"sent", {replica, false, message_with({{"lie", text}, {"lie_rule", number}, {"fault", text}, {"rule", number},
+                                           {"effect", text}})}},
+    {"lost", {replica, false, message_with({{"why", text}, {"rule", number}})}},
     {"arrived", {replica, false, message_with({})}},
     {"refused", {replica, false, message_with({{"why", text}, {"stage", text}})}},
     {"quorum", {replica, false, {{"kind", text}, {"view", number}, {"slot", number}, {"digest", text}}}},
-    {"request", {replica, false, {{"client", text}, {"digest", text}, {"fault", text}, {"delay_ms", number}}}},
-    {"reply", {replica, false, {{"client", text}, {"digest", text}, {"fault", text}, {"delay_ms", number},
-                                {"slot", number}, {"answer", text}, {"lie", text}}}},
+    {"request", {replica, false, {{"client", text}, {"digest", text}, {"fault", text}, {"rule", number},
+                                  {"effect", text}, {"delay_ms", number}}}},
+    {"reply", {replica, false, {{"client", text}, {"digest", text}, {"fault", text}, {"rule", number},
+                                {"effect", text}, {"delay_ms", number}, {"slot", number}, {"answer", text},
+                                {"outcome", text}, {"reason", text}, {"lie", text}}}},
     {"heard", {replica, true, {{"slot", number}, {"digest", text}, {"commands", number}, {"what", texts},
-                               {"stamp_us", text}}}},
+                               {"subjects", texts}, {"stamp_us", text}}}},
     {"convicted", {replica, true, {{"accused", number}, {"kind", text}, {"view", number}, {"slot", number},
                                    {"statements", texts}, {"signatures", texts}}}},
     {"status", {watcher_of_replica, false, {{"role", text}, {"view", number}, {"chosen", number},
@@ -98,12 +103,6 @@ template <class Item>
 bool take(const Json& json, std::vector<Item>& items) {
   if (!json.is_array() || json.size() > kMaxItems) return false;
   return std::ranges::all_of(json, [&](const Json& item) { return take(item, items.emplace_back()); });
-}
-
-// Older recordings and replicas lack these.
-bool is_later_field(std::string_view type, std::string_view name) {
-  return name == "liars" || name == "lies" || name == "closed" ||
-         (type == "audited" && (name == "voyages" || name == "suites" || name == "buyers"));
 }
 
 bool take_field(const Json& object, const std::string& name, auto& value) {
@@ -154,6 +153,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
     if (!std::visit([&, key = name](auto& target) { return take_field(json, key, target); }, value))
       return std::unexpected(fmt::format("its field '{}' is missing or wrong", name));
   }
+  if (!json.contains("rule")) migrate(event);
   return read;
 }
 

@@ -22,6 +22,10 @@ std::string booking_in_words(const booking::BookingId& id) {
   return (is_name ? "" : "Booking ") + shortened(id);
 }
 
+bool asks_for_suite(const booking::Command& command) {
+  return std::holds_alternative<booking::Reserve>(command) || std::holds_alternative<booking::Hold>(command);
+}
+
 std::string describe_request(const booking::Target& target, const booking::BookingId& booking) {
   const std::string who = booking_in_words(booking);
   const std::string where = target.voyages.size() > 1 ? fmt::format(" on {} voyages", target.voyages.size()) : "";
@@ -34,9 +38,7 @@ std::string command_name(const booking::Command& command) {
   return fmt::format("command “{}”{}", booking::kind_of(command), id ? " for booking " + shortened(*id) : "");
 }
 
-std::string describe_command(ByteView bytes) {
-  if (is_group_command(bytes)) return "An operator changes the group";
-  const std::optional<booking::Command> command = booking::decode_command(bytes);
+std::string describe_command(const std::optional<booking::Command>& command) {
   if (!command) return "A client sends a malformed command";
   if (const auto* reserve = std::get_if<booking::Reserve>(&*command))
     return describe_request(reserve->target, reserve->booking);
@@ -56,16 +58,23 @@ std::optional<booking::BookingId> booking_of(const booking::Command& command) {
       command);
 }
 
+std::string subject_of(const booking::Command& command) {
+  return asks_for_suite(command) ? shortened(*booking_of(command)) : "";
+}
+
 std::map<std::string, Value> fields_of(const BatchPtr& batch) {
   std::uint64_t count = 0;
-  Texts what;
+  Texts what, subjects;
   for (std::size_t i = 0; batch != nullptr && i < batch->requests.size(); ++i) {
     const auto commands = decode_commands(batch->requests[i]->body).value_or(std::vector<ByteView>());
-    for (const ByteView command : without_call_headers(commands)) {
-      if (++count <= kMaxCommandsShown) what.push_back(describe_command(command));
+    for (const ByteView bytes : without_call_headers(commands)) {
+      if (++count > kMaxCommandsShown) continue;
+      const std::optional<booking::Command> command = booking::decode_command(bytes);
+      what.push_back(is_group_command(bytes) ? "An operator changes the group" : describe_command(command));
+      subjects.push_back(command ? subject_of(*command) : "");
     }
   }
-  return {{"commands", count}, {"what", std::move(what)}};
+  return {{"commands", count}, {"what", std::move(what)}, {"subjects", std::move(subjects)}};
 }
 
 void for_each_outcome(std::span<const Application::Answer> answers,
@@ -84,8 +93,7 @@ void for_each_outcome(std::span<const Application::Answer> answers,
 }
 
 std::string describe_outcome(const BookingOutcome& outcome) {
-  const std::string_view kind = booking::kind_of(outcome.command);
-  const bool takes_suite = kind == "reserve" || kind == "hold";
+  const bool takes_suite = asks_for_suite(outcome.command);
   const std::string subject =
       takes_suite ? booking_in_words(*booking_of(outcome.command)) : "The " + command_name(outcome.command);
   const auto in_words = [](std::string_view name) {

@@ -16,7 +16,11 @@ inline constexpr std::size_t kMaxSuitesShown = 120;
 // Returns nothing if the command names no booking.
 std::optional<booking::BookingId> booking_of(const booking::Command& command);
 
-// Returns the event fields of `batch` (null counts as empty): how many service commands it has, and the first in words.
+// Returns the booking that asks for a suite, as pages name it. For any other command, the text is empty.
+std::string subject_of(const booking::Command& command);
+
+// Returns the event fields of `batch` (null counts as empty): how many service commands it has, and the first in words,
+// with their subjects.
 std::map<std::string, Value> fields_of(const BatchPtr& batch);
 
 // A booking command of a new request, and what happened to it in this slot.

@@ -23,6 +23,12 @@ Topic topic_of(const Statement& lie) {
   return is_of_view ? Topic{Topic::Kind::view_change, lie.view.value} : Topic{Topic::Kind::slot, lie.sequence.value};
 }
 
+std::string NetworkFault::in_words() const { return rule == 0 ? "" : fmt::format("{} by rule {}", effect, rule); }
+
+std::map<std::string, Value> NetworkFault::fields() const {
+  return {{"fault", in_words()}, {"rule", rule}, {"effect", std::string(effect)}};
+}
+
 void MessageTracer::trace(Topic topic) {
   const auto [entry, is_new] = traced_.try_emplace(topic);
   if (!is_new) return;
@@ -58,13 +64,17 @@ void MessageTracer::clear() {
   executed_ = changed_to_view_ = executed_at_change_ = 0;
 }
 
-void MessageTracer::sent_with_fault(ReplicaId to, const Message& message, const std::string& lie,
-                                    const std::string& fault) {
+void MessageTracer::sent_with_fault(ReplicaId to, const Message& message, const LieCause& lie,
+                                    const NetworkFault& fault) {
   add({.type = Type::sent, .peer = to, .extra = std::make_shared<Extra>(Extra{lie, fault})}, message);
 }
 
-void MessageTracer::lost(ReplicaId to, const Message& message, const std::string& why) {
-  add({.type = Type::lost, .peer = to, .extra = std::make_shared<Extra>(Extra{.fault = why})}, message);
+void MessageTracer::lost(ReplicaId to, const Message& message, std::string_view why) {
+  add({.type = Type::lost, .peer = to, .why = why}, message);
+}
+
+void MessageTracer::dropped(ReplicaId to, const Message& message, const NetworkFault& fault) {
+  add({.type = Type::lost, .peer = to, .extra = std::make_shared<Extra>(Extra{.fault = fault})}, message);
 }
 
 void MessageTracer::arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
@@ -172,7 +182,7 @@ bool MessageTracer::is_news(const Record& r, const Extra& extra, EmittedOfPeer& 
   }
   if (emitted.count >= (traces_all_ ? kMaxEventsPerPeerOfAll : kMaxEventsPerPeer)) return false;
   const auto [entry, is_new] =
-      emitted.is_repeated.try_emplace(hash_of(r.type, extra.lie + extra.fault + std::string(r.why)));
+      emitted.is_repeated.try_emplace(hash_of(r.type, extra.lie.name + extra.fault.in_words() + std::string(r.why)));
   entry->second = !is_new;
   emitted.count += is_new ? 1 : 0;
   return is_new;
@@ -202,8 +212,12 @@ void MessageTracer::emit(const Record& r, Emitted& emitted) const {
                        {"detail", std::string(r.detail) + extra.signers},
                        {"slots", std::move(slots)},
                        {"digests", std::move(digests)}});
-  if (r.type == Type::sent) event.fields.insert({{"lie", extra.lie}, {"fault", extra.fault}});
-  if (r.type == Type::lost) event.fields.emplace("why", extra.fault);
+  if (r.type == Type::sent) {
+    event.fields.insert({{"lie", extra.lie.name}, {"lie_rule", extra.lie.rule}});
+    event.fields.merge(extra.fault.fields());
+  }
+  if (r.type == Type::lost)
+    event.fields.insert({{"why", std::string(r.why) + extra.fault.in_words()}, {"rule", extra.fault.rule}});
   if (r.type == Type::not_admitted || r.type == Type::refused)
     event.fields.insert({{"why", std::string(r.why)}, {"stage", r.type == Type::refused ? "processing" : "admission"}});
   emit_(event);

@@ -21,6 +21,22 @@ struct Topic {
 // Returns the diagram that shows a Byzantine replica's statement. Of two conflicting statements, pass the second.
 Topic topic_of(const Statement& lie);
 
+// Why a correct replica would not have sent a message. Empty if it would have.
+struct LieCause {
+  std::string name = {};   // as in adversary::Delivery
+  std::uint64_t rule = 0;  // of the scenario, from 1; 0 if no rule has caused the lie
+};
+
+// What a rule of the scenario lets the network do to a message.
+struct NetworkFault {
+  std::uint64_t rule = 0;        // from 1; 0 if no rule has acted
+  std::string_view effect = {};  // "dropped", "delayed" or "duplicated"
+
+  // Such as "dropped by rule 2"; empty if no rule has acted.
+  std::string in_words() const;
+  std::map<std::string, Value> fields() const;
+};
+
 // Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
 // heartbeats, give none. Its memory, and the events of each topic and peer, are bounded. One thread.
 class MessageTracer {
@@ -38,11 +54,11 @@ class MessageTracer {
   std::function<void(Topic)> on_trace;
 
   void sent(ReplicaId to, const Message& message) { add({.type = Type::sent, .peer = to}, message); }
-  // Like sent(), under fault injection. `lie` says why a correct replica would not have sent the message, and `fault`
-  // says what the network does to the message. Either may be empty.
-  void sent_with_fault(ReplicaId to, const Message& message, const std::string& lie, const std::string& fault);
-  // Records that a message will not reach `to`. Call it after sent() or sent_with_fault().
-  void lost(ReplicaId to, const Message& message, const std::string& why);
+  // Like sent(), under fault injection. `lie` or `fault` may be empty.
+  void sent_with_fault(ReplicaId to, const Message& message, const LieCause& lie, const NetworkFault& fault);
+  // These record that a message will not reach `to`. Call one after sent() or sent_with_fault(). `why` is a literal.
+  void lost(ReplicaId to, const Message& message, std::string_view why);
+  void dropped(ReplicaId to, const Message& message, const NetworkFault& fault);
   // A message has arrived. `refusal` is set if the checks before its signatures have rejected it.
   void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);
   // The authenticator or the engine has rejected a message that had arrived.
@@ -53,7 +69,9 @@ class MessageTracer {
   enum class Type : std::uint8_t { sent, lost, arrived, not_admitted, refused, quorum };
   // The fields of a record that only faults and view changes need.
   struct Extra {
-    std::string lie = {}, fault = {}, signers = {};
+    LieCause lie = {};
+    NetworkFault fault = {};
+    std::string signers = {};
     std::vector<std::pair<SequenceNumber, Digest>> carried = {};
   };
   // An event that is not formatted yet. Most are never emitted, so in the normal case it allocates nothing. Each
@@ -69,7 +87,7 @@ class MessageTracer {
     Topic topic = {};
     std::optional<Digest> digest = {};
 
-    bool is_lie() const { return extra != nullptr && !extra->lie.empty(); }
+    bool is_lie() const { return extra != nullptr && !extra->lie.name.empty(); }
   };
   struct EmittedOfPeer {
     std::map<std::size_t, bool> is_repeated;  // by the hash of the event

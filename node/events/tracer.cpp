@@ -150,16 +150,22 @@ void Tracer::on_execute(const Committed& slot, const Answers& answers) {
 
 // Emits a slot's execution. A slot traced late has no `booked` events, because they would undo newer ones in a viewer.
 void Tracer::emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings) {
-  Texts outcomes;
+  Texts outcomes, subjects;
   for_each_outcome(answers, [&](const BookingOutcome& outcome) {
-    if (outcomes.size() < kMaxOutcomes) outcomes.push_back(describe_outcome(outcome));
+    if (outcomes.size() < kMaxOutcomes) {
+      outcomes.push_back(describe_outcome(outcome));
+      subjects.push_back(subject_of(outcome.command));
+    }
     if (with_bookings && outcome.result && outcome.result->accepted)
       emit_outcome(slot.sequence, outcome.command, *outcome.result);
     return slots_ == Slots::all || outcomes.size() < kMaxOutcomes;
   });
   decided(slot.sequence);
   std::map<std::string, Value> fields = fields_of(slot.batch);
-  if (!outcomes.empty()) fields["what"] = outcomes;
+  if (!outcomes.empty()) {
+    fields["what"] = outcomes;
+    fields["subjects"] = subjects;
+  }
   fields.insert({{"slot", slot.sequence.value}, {"digest", short_hex(slot.batch ? slot.batch->digest : kNullDigest)}});
   emit("executed", std::move(fields));
 }

@@ -33,6 +33,30 @@ BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   BOOST_TEST(!read_event(longest + " "));
 }
 
+BOOST_AUTO_TEST_CASE(a_recording_of_4_0_0_gets_the_fields_of_its_rules_and_answers) {
+  const auto read = [](const std::string& type, const std::string& fields) {
+    const std::string message = R"("peer":1,"author":0,"view":0,"kind":"prepare","detail":"","slots":[],"digests":[])";
+    return read_event(fmt::format(R"({{"n":1,"t":1,"replica":0,"slot":1,"digest":"","type":"{}",{},{}}})", type,
+                                  message, fields))
+        .value()
+        .event;
+  };
+  const Event sent = read("sent", R"("lie":"rule 12","fault":"delayed by rule 3")");
+  BOOST_TEST(sent.number("lie_rule") == 12u);
+  BOOST_TEST(sent.number("rule") == 3u);
+  BOOST_TEST(sent.text("effect") == "delayed");
+  BOOST_TEST(read("sent", R"("lie":"strategy forge","fault":"")").number("lie_rule") == 0u);
+  BOOST_TEST(read("lost", R"("why":"dropped by rule 2")").number("rule") == 2u);
+  BOOST_TEST(read("lost", R"("why":"the link is cut")").number("rule") == 0u);
+
+  const Event reply =
+      read("reply",
+           R"("client":"desk-1","delay_ms":0,"lie":"","fault":"dropped by rule 1","answer":"refused: suite_taken")");
+  BOOST_TEST(reply.text("effect") == "dropped");
+  BOOST_TEST(reply.text("outcome") == "refused");
+  BOOST_TEST(reply.text("reason") == "suite_taken");
+}
+
 BOOST_AUTO_TEST_CASE(a_field_is_read_at_its_limit_and_refused_one_step_above) {
   struct Limit {
     const char* name;

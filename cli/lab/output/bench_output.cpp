@@ -204,8 +204,6 @@ Json attack_json(const bench::AttackOutcome& attack, const scenario::Scenario& p
   for (std::size_t row = 0; const scenario::TakenStep& step : attack.verdict.timeline.steps)
     json["steps"][row++]["text"] = scenario::describe(step.action, played);
   for (Json& figures : json["step_figures"]) figures["text"] = scenario::step_figures_text(figures);
-  audit::Report audited;
-  audited.verdict = attack.audit.value_or(audited.verdict);
   json.update({{"duration_ms", rounded(attack.timeline.back().to_ms)},
                {"fault_at_ms", rounded(attack.fault_at_ms)},
                {"kept", rounded(attack.kept())},
@@ -216,7 +214,7 @@ Json attack_json(const bench::AttackOutcome& attack, const scenario::Scenario& p
                {"pause_before_ms", rounded(attack.pause_before_ms)},
                {"refused", attack.sum(&bench::Interval::refused)},
                {"unanswered", attack.sum(&bench::Interval::unanswered)},
-               {"audit", is_audited ? Json(verdict_name(audited)) : Json(nullptr)},
+               {"audit", is_audited ? Json(verdict_name(*attack.audit)) : Json(nullptr)},
                {"has_sales", attack.books},
                {"judged_by", attack.has_stores ? "stores" : "answers"},
                {"sold_twice", judges_sales ? Json(attack.sold_twice()) : Json(nullptr)},

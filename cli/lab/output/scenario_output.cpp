@@ -138,7 +138,7 @@ void add_liveness(Lines& text, const scenario::Scenario& scenario, const scenari
     text.add("liveness was not judged: the run ended after the violation, at {}", reached);
   } else {
     text.add("NOT LIVE: the group got no further than {}", reached);
-    add_indented(text, verdict.why_not_live);
+    add_indented(text, verdict.not_live.reason);
   }
 }
 
@@ -208,13 +208,13 @@ Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::strin
                {"differences", differences},
                {"steps", Json::array()},
                {"hostile_frames", verdict.hostile_frames},
-               {"audit", verdict_name(verdict.audit)},
+               {"audit", verdict_name(verdict.audit.verdict)},
                {"unchecked", describe_each(verdict.audit.uncertainties)},
                {"conflicts", conflicts},
                {"double_sold", sales_json(verdict.audit.double_sold)},
                {"told_twice", told_twice},
                {"violation", violation},
-               {"why_not_live", verdict.live ? Json() : Json(verdict.why_not_live)},
+               {"why_not_live", verdict.live ? Json() : Json(verdict.not_live.reason)},
                {"stalled_at", or_null(verdict.stalled_at)},
                {"executed", verdict.executed.value},
                {"view", verdict.view.value}};

@@ -171,8 +171,7 @@ async function simulate(file) {
   });
   const answer = await response.json();
   if (response.ok) return answer;
-  const error = new Error(answer.detail.replace(/^the scenario:(?=\d)/, "line "));
-  throw Object.assign(error, { isFaultOfFile: response.status === 400 });
+  throw Object.assign(new Error(answer.detail), { isFaultOfFile: response.status === 400, line: answer.line });
 }
 
 // Stays at the time `t`. A new exercise, or an unsafe run that meets a new goal, jumps to its deciding moment.
@@ -282,10 +281,10 @@ async function offerRepair(error, file, next, withFile) {
   if (await play(fallback, { isVisit: true, record: () => {} })) return;
 
   const problem = sentence(error.message);
-  const open = makeRepair(file, problem, async (corrected) => {
+  const open = makeRepair(file, error, async (corrected) => {
     const again = await play(withFile(corrected), { t: null, isVisit: true });
     if (again) complain();
-    return again && sentence(again.message);
+    return again;
   });
   const complain = () =>
     byId("problem").replaceChildren(

@@ -55,7 +55,7 @@ function waysOf(replay, copies) {
 }
 
 function losses(replay) {
-  const lost = replay.copies.filter(({ status, why }) => status === "lost" && why.startsWith("dropped by"));
+  const lost = replay.copies.filter(({ effect }) => effect === "dropped");
   return groupsOf(lost, ({ t, message }) => [t, message.kind]).map((copies) => ({
     t: copies[0].t,
     kind: "loss",
@@ -65,7 +65,7 @@ function losses(replay) {
 
 // No event tells how long a client's message travels, but only how long it is held back.
 function delays(replay) {
-  const late = replay.copies.filter((copy) => copy.late > 0 && copy.fault);
+  const late = replay.copies.filter((copy) => copy.late > 0 && copy.rule);
   return groupsOf(late, ({ t, message, late: ms }) => [t, message.kind, ms]).map((copies) => {
     const [{ t, from, to, late: ms, message }] = copies,
       how = [from, to].some(isClient) ? "was held back for" : "arrives after";

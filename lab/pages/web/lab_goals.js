@@ -33,7 +33,7 @@ function lacksFork({ run }) {
 }
 function lacksTwoYeses({ run }) {
   if (run.verdict.told_twice.length > 0) return false;
-  const others = buyersOf(run).filter(({ answer }) => answer !== "accepted");
+  const others = buyersOf(run).filter(({ outcome }) => outcome !== "accepted");
   return others.length > 0 ? `${listed(others.map(told))}.` : "The buyers do not get the same suite.";
 }
 
@@ -44,7 +44,7 @@ export const racesOf = (run) =>
     .map(([suite, buyers]) => ({
       suite,
       first: buyers.find(({ from_ms: ms }) => buyers.every((other) => ms <= other.from_ms)),
-      winner: buyers.find(({ answer }) => answer === "accepted"),
+      winner: buyers.find(({ outcome }) => outcome === "accepted"),
     }));
 export const isOvertaken = ({ first, winner }) => winner !== undefined && winner.from_ms > first.from_ms;
 

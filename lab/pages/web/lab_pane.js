@@ -81,7 +81,7 @@ function buyerBox(replay, id, t, [x, y]) {
   const commands = replay.log.commandsOf(id, replay.topic),
     latest = commands.length > 1 && commands.findLast(({ from_ms: ms }) => replay.run.began + ms <= t + 1),
     heard = replay.answerOf(id, replay.horizonOf(t));
-  const answer = latest && heard?.booking !== latest.booking ? undefined : heard?.answer.split(":")[0];
+  const answer = latest && heard?.booking !== latest.booking ? undefined : heard?.outcome;
   return html(
     "div",
     { class: `replica buyer ${answer === "accepted" ? "accepted" : ""}`, style: `--x: ${x}; --y: ${y}` },

@@ -135,17 +135,10 @@ export const reasonOf = ({ lesson, source }) => [
   html("p", { class: "source" }, `Source: ${sentence(source)}`),
 ];
 
-// Puts a rule of the file into the words of the course.
-function inPlainWords(text, run) {
-  const buyerAt = (desk) => {
-    const buyers = buyersOf(run).filter(({ client }) => client === desk);
-    return !run.has_load && buyers.length === 1 ? buyers[0].booking : desk;
-  };
-  return text
-    .replace(/desk-\d+/g, buyerAt)
-    .replace("Byzantine replica", "liar")
-    .replace("a conflicting", "a false")
-    .replace("sets 'digest' to 0 in every new-view", "puts an empty batch in every new-view");
+// `table` is the step as the file has it.
+function stepInWords(table, { text, at_ms: ms, replica }) {
+  const isFrontRun = table.includes(FRONT_RUN) && ms !== null;
+  return sentence(isFrontRun ? `at ${ms} ms, replica ${replica} begins to hold requests until desk-2 has asked` : text);
 }
 
 // One item for each liar, and for each of the file's rules and steps. The page calls those moves, and keeps the word
@@ -162,19 +155,18 @@ export function movesOf({ lesson }, file, run, play) {
   const liars = run.byzantine.map((id) =>
     item(`Replica ${id} is a liar.`, false, () => withoutLiar(file, run.byzantine, id)),
   );
-  const rules = run.timeline.rules.map(({ text, fired }, at) => {
+  const rules = run.timeline.rules.map(({ plain_text: text, fired }, at) => {
     const isGiven = at < (lesson?.given_rules ?? 0),
       remark = isGiven ? " This is given." : fired === 0 ? " No message matches it." : "";
-    return item(`Move ${at + 1}: ${inPlainWords(text, run)}.${remark}`, isGiven, () => without(file, "rule", at));
+    return item(`Move ${at + 1}: ${text}.${remark}`, isGiven, () => without(file, "rule", at));
   });
   const steps = tablesNamed(file, "step").map(
     (text, at) =>
       !(lesson && text.includes('action = "book"')) &&
       item(
-        sentence(
-          run.timeline.steps
-            .find(({ number }) => number === at + 1)
-            .text.replace(`plays the strategy ${FRONT_RUN}`, "begins to hold requests until desk-2 has asked"),
+        stepInWords(
+          text,
+          run.timeline.steps.find(({ number }) => number === at + 1),
         ),
         false,
         () => without(file, "step", at),

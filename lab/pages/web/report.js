@@ -67,7 +67,7 @@ function drawVerdict() {
     ...verdict.told_twice
       .slice(0, MAX_FINDINGS)
       .map(({ suite, bookings }) => `the buyers ${listed(bookings)} were both told "accepted" for suite ${suite}`),
-    verdict.violation.replace(/^(\S+): /, 'the run violates the property "$1": '),
+    verdict.property && `the run violates the property "${verdict.property}": ${verdict.violation}`,
     ...verdict.unchecked,
     verdict.stalled_at !== null && `while the rules were on, the group got no further than slot ${verdict.stalled_at}`,
     verdict.why_not_live.split("\n")[0], // the other lines are a table for the terminal

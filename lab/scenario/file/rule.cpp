@@ -79,13 +79,17 @@ std::string parties_value(const std::set<ReplicaId>& ids, const Roles& roles) {
   return ids.empty() && items.size() == 1 ? items[0] : toml_list(items);
 }
 
-std::string parties_in_words(const std::set<ReplicaId>& ids, const Roles& roles, const std::string& primary) {
+std::string parties_in_words(const std::set<ReplicaId>& ids, const Roles& roles, const std::string& primary,
+                             const Buyers* buyers) {
   std::vector<std::string> words;
   if (!ids.empty()) words.push_back(named_replicas(ids));
   if (roles.primary) words.push_back(primary);
   if (roles.clients && roles.only_clients.empty()) words.emplace_back("a client");
-  for (const ClientId client : roles.only_clients)
-    words.push_back((client == ClientId(0) ? "the " : "") + adversary::name_of_client(client));
+  for (const ClientId client : roles.only_clients) {
+    if (client == ClientId(0)) words.push_back("the " + adversary::name_of_client(client));
+    else if (buyers != nullptr && buyers->contains(client)) words.push_back(buyers->at(client));
+    else words.push_back(adversary::name_of_client(client));
+  }
   return listed(words, "or");
 }
 
@@ -197,18 +201,20 @@ std::string read_field(const FileValue& value, const std::vector<MessageType>& t
   return word;
 }
 
-std::string effect_in_words(const Rule& rule, std::string_view engine) {
+// With `buyers`, it uses the words of the lab's course.
+std::string effect_in_words(const Rule& rule, std::string_view engine, const Buyers* buyers) {
+  const bool is_plain = buyers != nullptr;
   const std::string one = rule.has_message() ? listed(names_of_messages(rule), "or") : "message";
   const std::string primary(name_of(find_engine(engine)->leading_role));
   std::string which;
   if (rule.slot) which += " for " + range_in_words("slot", *rule.slot);
   if (rule.view) which += " in " + range_in_words(find_engine(engine)->view_word, *rule.view);
   if (rule.is_of_network() && rule.has_from())
-    which += " from " + parties_in_words(rule.from, rule.from_roles, "the " + primary);
-  if (rule.has_to()) which += " to " + parties_in_words(rule.to, rule.to_roles, "the " + primary);
+    which += " from " + parties_in_words(rule.from, rule.from_roles, "the " + primary, buyers);
+  if (rule.has_to()) which += " to " + parties_in_words(rule.to, rule.to_roles, "the " + primary, buyers);
   const std::string what = share_in_words(rule, one) + which;
-  const std::string byzantine = rule.has_from() ? parties_in_words(rule.from, rule.from_roles, "a Byzantine " + primary)
-                                                : "each Byzantine replica";
+  std::string byzantine = is_plain ? "each liar" : "each Byzantine replica";
+  if (rule.has_from()) byzantine = parties_in_words(rule.from, rule.from_roles, "a Byzantine " + primary, buyers);
   const std::string_view s = rule.from.size() > 1 && !rule.from_roles.primary ? "" : "s";
   switch (rule.action) {
     case Action::drop: return "the network drops " + what;
@@ -216,7 +222,7 @@ std::string effect_in_words(const Rule& rule, std::string_view engine) {
     case Action::duplicate: return "the network duplicates " + what;
     case Action::equivocate:
       if (rule.percent < 100 || rule.count) return fmt::format("{} equivocate{} in {}", byzantine, s, what);
-      return fmt::format("{} send{} a conflicting {}{}", byzantine, s, one, which);
+      return fmt::format("{} send{} a {} {}{}", byzantine, s, is_plain ? "false" : "conflicting", one, which);
     case Action::mutate: break;
   }
   if (rule.mutates(ClientMessage::request)) return fmt::format("{} spoils the {} of {}", byzantine, rule.field, what);
@@ -226,8 +232,14 @@ std::string effect_in_words(const Rule& rule, std::string_view engine) {
   }
   if (rule.field == adversary::kBatchField)
     return fmt::format("{} repeat{} the requests of {} earlier in {}", byzantine, s, plural(-rule.by, "slot"), what);
+  if (is_plain && one == "new-view" && rule.field == "digest" && rule.value == 0u)
+    return fmt::format("{} put{} an empty batch in {}", byzantine, s, what);
   if (rule.value) return fmt::format("{} set{} '{}' to {} in {}", byzantine, s, rule.field, *rule.value, what);
   return fmt::format("{} change{} '{}' by {:+} in {}", byzantine, s, rule.field, rule.by, what);
+}
+
+std::string rule_in_words(const Rule& rule, std::string_view engine, const Buyers* buyers) {
+  return (rule.time_ms ? period_in_words(*rule.time_ms) + ", " : "") + effect_in_words(rule, engine, buyers);
 }
 
 }  // namespace
@@ -317,8 +329,10 @@ std::string rule_keys(const Rule& rule) {
   return text;
 }
 
-std::string describe(const Rule& rule, std::string_view engine) {
-  return (rule.time_ms ? period_in_words(*rule.time_ms) + ", " : "") + effect_in_words(rule, engine);
+std::string describe(const Rule& rule, std::string_view engine) { return rule_in_words(rule, engine, nullptr); }
+
+std::string describe_plainly(const Rule& rule, std::string_view engine, const Buyers& buyers) {
+  return rule_in_words(rule, engine, &buyers);
 }
 
 }  // namespace breakwater::scenario

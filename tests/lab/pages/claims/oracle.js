@@ -416,7 +416,7 @@ function checkOpening({ verdict, forks }, { topic, panes: [{ account }] }) {
       verdict.conflicts.some(({ slot }) => topic === `slot-${slot}`),
       "it is not decided twice",
     );
-  if (verdict.conflicts.length === 0 && verdict.violation.startsWith("answer_without_log"))
+  if (verdict.conflicts.length === 0 && verdict.property === "answer_without_log")
     isTrue(/ hears .*no correct replica/.test(account.join()), "it has no false answer");
 }
 
