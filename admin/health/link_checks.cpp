@@ -105,6 +105,7 @@ void check_agreement(Examination& exam) {
   if (sound < exam.quorums.live_quorum()) return;
   const bool is_cut =
       exam.cluster.config.fault_injection && exam.count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
+  if (!is_cut && are_clients_cut_off(exam)) return;  // check_links() has named the cause
   exam.find("no_agreement", {}, "enough replicas answer and show no fault, but they decide nothing",
             is_cut ? "some links were cut on purpose: " + command_for(exam.cluster.dir, "links")
                    : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");

@@ -167,6 +167,7 @@ void add_replica_notes(Lines& text, const ClusterDir& cluster, const StatusRepor
   if (!r.mutant.empty()) note("MUTANT: " + r.mutant);
   else if (r.is_marked_as_byzantine && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
   if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
+  if (r.debug_counters.contains(kCounterOfCutClients)) note("CUT OFF from the clients");
   if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
 
   const std::set<ReplicaId> all_convicted = group.convicted(cluster.config);

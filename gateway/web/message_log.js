@@ -32,7 +32,7 @@ export const VIEW_CHANGE_REASONS = new Map([
   ["its primary has left it", "The primary has left the view."],
   ["the connection to its primary closed", "Its connection to the primary has closed."],
   ["others left it", "It joins the view change that other replicas have begun."],
-  ["its primary was slower than usual", "The primary was slower than usual."],
+  ["its primary was slower than usual", "Requests have waited longer than usual, so the primary seems slow."],
   ["an election", "An election has begun."],
 ]);
 

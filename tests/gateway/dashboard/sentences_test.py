@@ -70,6 +70,7 @@ class FirstMoves(BrowserTest):
         self.see("#summary", "^The group works.*has cut the clients' links to replica 3")
         self.cluster.run("links", "--loss", 1, "--between", "clients:0,1")
         self.see("#summary", "^The replicas agree, but clients get no answers")
+        self.assertIn("CUT OFF from the clients", self.cluster.run("status", expect=None).stdout)
         self.cluster.run("links")
         self.see("h1", "^Healthy")
 
