@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import re
 import xml.etree.ElementTree
 
 from gateway.dashboard.case import BrowserTest
@@ -133,6 +134,24 @@ class Recordings(BrowserTest):
             lies, {f"Replica {liar} to {victim}" for liar in (0, 1) for victim in ("replica 3", "buyer-5")}
         )
         self.assertEqual(self.browser.complaints(), [])
+
+    def test_a_report_learns_nothing_from_the_words_of_its_events(self):
+        def read(page):
+            self.browser.open(f"file://{page}")
+            drawn = self.browser.texts("#topic option")
+            for topic in ("slot-2", "slot-5"):
+                self.browser.choose("#topic", topic)
+                drawn += self.browser.texts("#diagram .arrow, #diagram .mark")
+            return drawn
+
+        file, report, reworded = (self.cluster.tmp / name for name in ("a.toml", "a.html", "b.html"))
+        file.write_text(ATTACK)
+        run_program("scenario", "run", file, "--report", report, check=True)
+        words = r'("(?:fault|why|lie|answer)":)"(?:[^"]*rule \d+|refused: \w+)"'
+        reworded.write_text(re.sub(words, r'\1"other words"', report.read_text()))
+        self.assertGreater(reworded.read_text().count("other words"), 10)
+        self.assertIn("dropped by rule 2", " ".join(read(report)))
+        self.assertEqual(read(reworded), read(report))
 
     def test_a_lying_leader_of_raft_is_not_credited_with_a_short_majority(self):
         self.open_report(
