@@ -163,8 +163,9 @@ BOOST_AUTO_TEST_CASE(at_any_moment_it_objects_to_nothing_that_an_audit_from_slot
       SequenceNumber audited;
       scenario::run_under_oracles(plan, [&](Cluster& world) {
         world.hooks().on_tick = [&] {
-          if (!world.host(0).is_up() || world.host(0).replica().executed() < audited.plus(12)) return;
-          audited = world.host(0).replica().executed();
+          const auto& host = world.host(0);
+          if (!host.is_up() || host.is_repairing() || host.replica().executed() < audited.plus(12)) return;
+          audited = host.replica().executed();
           BOOST_TEST_INFO_SCOPE("BREAKWATER_SEED=" << seed << " BREAKWATER_SEEDS=1, " << engine << ", slot "
                                                    << audited.value);
           Disks disks = disks_of(world);

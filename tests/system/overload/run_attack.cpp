@@ -155,8 +155,11 @@ class AttackRun {
 
   // The attack goes on until the last honest call has ended.
   void attack_from(ViewNumber first) {
-    if (!attack_.strategy.empty() && !set_strategies(cluster_, {{*byzantine_, attack_.strategy}}, kPatience).empty())
-      throw ExperimentFailed("the replica did not take its strategy");
+    if (!attack_.strategy.empty()) {
+      const std::vector strategies = {fault::SetStrategy::of(*byzantine_, attack_.strategy)};
+      if (!set_strategies(cluster_, strategies, kPatience).empty())
+        throw ExperimentFailed("the replica did not take its strategy");
+    }
     const Clock::time_point begun = Clock::now();
     if (attacker_) {
       attacker_->begin();
