@@ -46,7 +46,6 @@ target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} include)
 target_include_directories(bw_internal SYSTEM INTERFACE ${generated} ${BREAKWATER_CPPZMQ})
 target_link_libraries(bw_internal INTERFACE ${verify_needs} ${client_needs} ${server_needs} CLI11::CLI11 Boost::headers
                       nlohmann_json::nlohmann_json)
-# The option is a header and not a flag, so both builds can share the units that do not include it, through ccache.
 file(CONFIGURE OUTPUT ${generated}/build_options.hpp CONTENT [[
 #pragma once
 #cmakedefine01 BREAKWATER_LAB
