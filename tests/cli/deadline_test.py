@@ -8,7 +8,7 @@ from rig import ClusterTest, wait_until
 class Deadline(ClusterTest):
     def last_call(self, kind):
         """Returns the deadline and the result of the log's last command of that kind."""
-        for slot in reversed(self.cluster.ask("log", "--id", 1)["slots"]):
+        for slot in reversed(self.cluster.ask("log", "--id", 3)["slots"]):
             for command, result in zip(slot["commands"], slot["results"], strict=True):
                 if command["command"]["kind"] == kind:
                     return command["call"]["deadline_us"], result
@@ -24,7 +24,11 @@ class Deadline(ClusterTest):
         """The backups keep the request of a paused primary, and order it after their view change."""
         self.cluster.launch(settings={"view_change_timeout_ms": 4000, "max_clock_skew_ms": 1000})
         self.cluster.reserve("ada")
-        with self.cluster.paused(0):
+        self.cluster.stop()  # a backup that has timed a request would not wait for the whole timeout
+        self.cluster.start()
+        self.cluster.wait_for_votes(0, 1, 2, 3)
+        primary = next(number for number, replica in self.cluster.replicas().items() if replica["role"] == "primary")
+        with self.cluster.paused(primary):
             told = self.cluster.ask("book", "cancel", "--booking", "ada", "--timeout", 2, expect=None)
             if told["outcome"] != "unknown" or not told["sent"]:
                 self.skipTest(f"this machine was too busy to hold the request back: {told}")
