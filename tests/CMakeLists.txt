@@ -4,6 +4,8 @@ endif()
 # With little optimization and no line numbers, the tests compile and link faster. The preset `debug` has line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-Og;-g0>")
 add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
+# The macros of Boost.Test 1.74 use __COUNTER__, which clang 22 calls an extension.
+add_compile_options($<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
 
 # What all C++ suites share: their precompiled header, their main(), and the code that reports an assertion.
 breakwater_precompile(bw_test_main <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
