@@ -187,11 +187,13 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   return report;
 }
 
-// Whether the audit came too early: just after a group's first command, the slowest store may have no slot to compare.
-bool is_premature(const audit::Report& report, const ClusterDir& cluster) {
+// For how long the audit is repeated because it came too early for a running replica. Just after a group's first
+// command, the slowest store may have no slot to compare. Just after a fork, one branch may still lack its slots.
+std::chrono::milliseconds patience_after(const audit::Report& report, const ClusterDir& cluster) {
   const auto may_catch_up = [&](const audit::LaggingStore& store) { return is_running(cluster, store.replica); };
-  return report.verdict == audit::Verdict::indeterminate && report.to < report.from &&
-         std::ranges::any_of(report.lagging_stores, may_catch_up);
+  if (std::ranges::none_of(report.lagging_stores, may_catch_up)) return {};
+  if (report.verdict == audit::Verdict::indeterminate && report.to < report.from) return std::chrono::seconds(3);
+  return std::chrono::milliseconds(report.verdict != audit::Verdict::safe && report.double_sold.empty() ? 1000 : 0);
 }
 
 }  // namespace
@@ -201,10 +203,10 @@ audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& p
     throw UserError(
         fmt::format("{} says {}; such a group cannot be audited", cluster.cluster_file().string(), warning));
   }
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  const auto begun = std::chrono::steady_clock::now();
   for (Chain chain = cluster.config.chain();; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     auto report = audit_once(cluster, chain, progress, program);
-    if (report && (!is_premature(*report, cluster) || std::chrono::steady_clock::now() > deadline))
+    if (report && std::chrono::steady_clock::now() >= begun + patience_after(*report, cluster))
       return std::move(*report);
   }
 }

@@ -81,8 +81,10 @@ class LyingLeader(RaftByzantineTest):
             cluster.begin("book", "--as", desk, "reserve", "--voyage", "V", "--suite", "S12", "--booking", booking)
             for desk, booking in (("desk-1", 8841), ("desk-2", 8849))
         ]
-        # The leader accepts both. But a desk that waits asks the followers too, and may hear a refusal there.
-        self.assertLessEqual({cluster.finish(desk, expect=None).returncode for desk in desks}, {0, 1})
+        for desk in desks:
+            self.assertRegex(cluster.finish(desk).stdout, "^accepted")
+        sales = cluster.ask("audit", expect=1)["double_sold"]  # at once, before the followers know the commit
+        self.assertEqual([sale["suite"] for sale in sales], ["S12"])
 
         def buyer_at(number):
             def buyer():
