@@ -7,6 +7,7 @@
 
 #include "admin/files.hpp"
 #include "admin/health/disputes.hpp"
+#include "admin/health/health_check.hpp"
 #include "admin/process/process.hpp"
 #include "admin/stores/local_stores.hpp"
 #include "admin/stores/proof_file.hpp"
@@ -193,7 +194,11 @@ std::chrono::milliseconds patience_after(const audit::Report& report, const Clus
   const auto may_catch_up = [&](const audit::LaggingStore& store) { return is_running(cluster, store.replica); };
   if (std::ranges::none_of(report.lagging_stores, may_catch_up)) return {};
   if (report.verdict == audit::Verdict::indeterminate && report.to < report.from) return std::chrono::seconds(3);
-  return std::chrono::milliseconds(report.verdict != audit::Verdict::safe && report.double_sold.empty() ? 1000 : 0);
+
+  const Configuration& latest = report.chain->latest().configuration;
+  const bool may_have_forked = report.verdict != audit::Verdict::safe ||
+                               (!latest.descriptor().signs && !marked_byzantine(cluster, latest).empty());
+  return std::chrono::seconds(may_have_forked && report.double_sold.empty() ? 1 : 0);
 }
 
 }  // namespace
