@@ -154,4 +154,5 @@ endif()
 # A new build directory knows no durations. The longest suites must start first all the same.
 set_tests_properties(sim hazards unit cli_process pages_page pages_claims disk_real_disk system_partitions system_recipes
                      package_ansible PROPERTIES COST 100)
-set_tests_properties(pages_claims PROPERTIES TIMEOUT 5400)  # with BREAKWATER_MOVES=all, it plays every move
+# With BREAKWATER_MOVES=all, the first plays every move. With BREAKWATER_EVERY_K=1, the others flip every bit.
+set_tests_properties(pages_claims promise_bits_pbft promise_bits_raft PROPERTIES TIMEOUT 5400)
