@@ -18,7 +18,9 @@ using adversary::Need;
 bool acts(std::string_view engine, const std::string& fault, std::uint64_t fault_ms, std::uint64_t duration_ms) {
   Scenario scenario = parse(fmt::format("engine = \"{}\"", engine), "", Target::simulator).value();
   scenario.load = Load{.duration_ms = duration_ms};
-  scenario.options.snapshot_lag = 256;  // so that a follower needs a snapshot after a cut of a few seconds
+  // With a short log, a replica needs a donor after a cut of a few seconds.
+  scenario.options.checkpoint_interval = 8;
+  scenario.options.log_window = 32;
   scenario.steps = bench::steps_of_fault(fault, engine, fault_ms).value();
   const Verdict verdict = simulate(scenario).verdict;
 
