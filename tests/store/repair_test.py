@@ -79,7 +79,10 @@ class Repair(UsedStoresTest):
         self.cluster.wait_for_agreement()
 
     def test_an_export_of_a_replica_that_repairs_has_a_gap(self):
-        self.spoil_slot(0, 2)  # the checkpoint and all later slots still verify
+        if self.engine == "raft":  # its journal still has that slot, so it would need no peer
+            self.spoil(0, VOYAGE.encode(), "leaves")
+        else:
+            self.spoil_slot(0, 2)  # the checkpoint and all later slots still verify
         replica = self.cluster.begin_replica(0)
         wait_until(lambda: self.cluster.replicas()[0].get("role") == "repairing", "it repairs")
         running, stopped = self.cluster.tmp / "running.bwc", self.cluster.tmp / "stopped.bwc"
