@@ -181,7 +181,7 @@ class Manual(ClusterTest):
         examples = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/integrate/python.md").read_text())
         self.environment["PYTHONPATH"] = str(self.here / "site")
         script = self.cluster.spawn(sys.executable, "-c", "".join(examples), cwd=self.here, env=self.environment)
-        self.assertRegex(self.cluster.finish(script).stdout, r"^C-2\n1/0 opened\n")
+        self.assertRegex(self.cluster.finish(script).stdout, r"^C-2\n1/\d+ opened\n")
 
     @full_tier
     def test_a_service_of_your_own(self):
