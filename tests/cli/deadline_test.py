@@ -3,6 +3,7 @@
 import time
 
 from rig import ClusterTest, wait_until
+from rig.groups import leader
 
 
 class Deadline(ClusterTest):
@@ -27,8 +28,7 @@ class Deadline(ClusterTest):
         self.cluster.stop()  # a backup that has timed a request would not wait for the whole timeout
         self.cluster.start()
         self.cluster.wait_for_votes(0, 1, 2, 3)
-        primary = next(number for number, replica in self.cluster.replicas().items() if replica["role"] == "primary")
-        with self.cluster.paused(primary):
+        with self.cluster.paused(leader(self.cluster)):
             told = self.cluster.ask("book", "cancel", "--booking", "ada", "--timeout", 2, expect=None)
             if told["outcome"] != "unknown" or not told["sent"]:
                 self.skipTest(f"this machine was too busy to hold the request back: {told}")
